@@ -13,17 +13,18 @@ use ratatui::layout::Size;
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope::trace::{Snapshot, Trace};
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::keys::Action;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::picture::Canvas;
-use retryscope::tui::theme::Appearance;
-use retryscope::tui::view;
+use retryscope_screen::internal::app::draw;
 use retryscope_screen::internal::app::lesson::turn_page;
 use retryscope_screen::internal::app::player::show_position;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::keys::Action;
+use retryscope_screen::internal::lesson::state::LessonState;
 use retryscope_screen::internal::page_schedule;
+use retryscope_screen::internal::perform;
 use retryscope_screen::internal::runs::pace::Pace;
 use retryscope_screen::internal::runs::schedule::{FRAME_INTERVAL, PlaybackRange, PlaybackSchedule};
+use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::internal::widgets::picture::Canvas;
 
 #[global_allocator]
 static ALLOCATIONS: divan::AllocProfiler = divan::AllocProfiler::system();
@@ -50,7 +51,7 @@ fn app() -> App {
 
 fn draw(bencher: Bencher, app: &App, size: (u16, u16)) {
     let mut canvas = Canvas::new(size);
-    bencher.bench_local(|| canvas.update(|frame| view::draw(frame, app)));
+    bencher.bench_local(|| canvas.update(|frame| draw::draw(frame, app)));
 }
 
 /// The run screen.
@@ -109,7 +110,7 @@ fn game_move(bencher: Bencher, (opening, key): (&str, &str)) {
     press(&mut app, opening);
     bencher.bench_local(|| {
         press(&mut app, key);
-        canvas.update(|frame| view::draw(frame, &app));
+        canvas.update(|frame| draw::draw(frame, &app));
         press(&mut app, "u");
     });
 }
@@ -129,7 +130,7 @@ fn play(bencher: Bencher, app: &mut App, schedule: &PlaybackSchedule) {
     bencher.bench_local(|| {
         played = if played + FRAME_INTERVAL < schedule.duration() { played + FRAME_INTERVAL } else { Duration::ZERO };
         show_position(app, Some(schedule.position(played)));
-        canvas.update(|frame| view::draw(frame, app))
+        canvas.update(|frame| draw::draw(frame, app))
     });
 }
 
@@ -171,9 +172,9 @@ fn playback_summary(bencher: Bencher) {
 #[divan::bench(args = SIZES, consts = [0, 1])]
 fn explore<const TAB: usize>(bencher: Bencher, size: (u16, u16)) {
     let mut app = app();
-    app.resized(Size::new(size.0, size.1));
-    app.update(Some(Action::Evidence));
-    app.update(Some(Action::Nth(TAB)));
+    app.set_terminal_size(Size::new(size.0, size.1));
+    perform(&mut app, Action::SearchAndMap);
+    perform(&mut app, Action::Nth(TAB));
     app.finish_tasks();
     draw(bencher, &app, size);
 }

@@ -20,6 +20,7 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use retryscope::evidence::{self, Counting, Identity, Ledger, Outcome};
 use retryscope::lab::Lab;
 use retryscope::lab::engine::Setup;
+use retryscope::lab::options::Options;
 use retryscope::lab::upstream::{Pattern, Upstream};
 use retryscope::model::scenario::Network;
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy};
@@ -41,7 +42,7 @@ fn main() {
     for _ in 0..ROUNDS {
         // Alternate, so that other load on the machine affects both.
         of_bare.push(throughput(bare));
-        of_lab.push(throughput(Lab::open(any_port(), setup(), None).expect("a port").address));
+        of_lab.push(throughput(Lab::open_with(any_port(), setup(), None, Options::default()).expect("a port").address));
     }
     let bare_rate = median(&mut of_bare);
     let lab_rate = median(&mut of_lab);
@@ -50,7 +51,13 @@ fn main() {
     let upstream = |pattern: &str| {
         let struck = vec![pattern.parse::<Pattern>().expect("a pattern")];
         let address = format!("http://{bare}").parse().expect("an address");
-        Lab::open(any_port(), setup(), Some(Upstream { address, struck, count: None, key: None })).expect("a port")
+        Lab::open_with(
+            any_port(),
+            setup(),
+            Some(Upstream { address, struck, count: None, key: None }),
+            Options::default(),
+        )
+        .expect("a port")
     };
     let matched = upstream("POST /charges");
     let passing = upstream("POST /nothing");

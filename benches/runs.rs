@@ -2,19 +2,17 @@
 
 #![expect(clippy::disallowed_methods, reason = "it measures the released entry points")]
 
-use std::sync::Arc;
-
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use divan::Bencher;
 use divan::counter::ItemsCount;
 use retryscope::model::{Fault, Scenario, Strategy, Time};
 use retryscope::sim::{Simulator, simulate};
-use retryscope::tui::app::App;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::picture::Canvas;
-use retryscope::tui::theme::Appearance;
-use retryscope::tui::view;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::app::draw;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::internal::widgets::picture::Canvas;
 
 #[global_allocator]
 static ALLOCATIONS: divan::AllocProfiler = divan::AllocProfiler::system();
@@ -26,11 +24,11 @@ fn main() {
 /// Counts outcomes without recording events. This does not allocate.
 #[divan::bench]
 fn counting(bencher: Bencher) {
-    let scenarios: Vec<Scenario> = Scenario::presets().collect();
+    let specs: Vec<RunSpec> = Scenario::presets().map(RunSpec::from_scenario).collect();
     let mut simulator = Simulator::default();
-    bencher.counter(ItemsCount::new(scenarios.len())).bench_local(|| {
-        for scenario in &scenarios {
-            divan::black_box(simulator.count(divan::black_box(scenario))).ok();
+    bencher.counter(ItemsCount::new(specs.len())).bench_local(|| {
+        for spec in &specs {
+            divan::black_box(divan::black_box(spec).outcome_with(&mut simulator)).ok();
         }
     });
 }
@@ -58,17 +56,17 @@ fn frames(bencher: Bencher, keys: &str) {
         app.key(KeyEvent::new(KeyCode::Char(key), KeyModifiers::NONE));
     }
     let mut canvas = Canvas::new((200, 60));
-    bencher.counter(ItemsCount::new(1_usize)).bench_local(|| canvas.update(|frame| view::draw(frame, &app)));
+    bencher.counter(ItemsCount::new(1_usize)).bench_local(|| canvas.update(|frame| draw::draw(frame, &app)));
 }
 
 /// Records full traces, reusing one simulator.
 #[divan::bench]
 fn full_traces(bencher: Bencher) {
-    let scenarios: Vec<Arc<Scenario>> = Scenario::presets().map(Arc::new).collect();
+    let specs: Vec<RunSpec> = Scenario::presets().map(RunSpec::from_scenario).collect();
     let mut simulator = Simulator::default();
-    bencher.counter(ItemsCount::new(scenarios.len())).bench_local(|| {
-        for scenario in &scenarios {
-            divan::black_box(simulator.trace(divan::black_box(scenario))).ok();
+    bencher.counter(ItemsCount::new(specs.len())).bench_local(|| {
+        for spec in &specs {
+            divan::black_box(divan::black_box(spec).simulate_with(&mut simulator)).ok();
         }
     });
 }

@@ -9,9 +9,9 @@ use divan::counter::ItemsCount;
 use rayon::prelude::*;
 use retryscope::model::{Fault, FaultPlan, Participants, Scenario, Strategy};
 use retryscope::search::explore::Exploration;
-use retryscope::search::map::{Axis, Map, Parameter};
+use retryscope::search::map::{Axis, Map, PARAMETERS};
 use retryscope::search::table::{PLANS, plan};
-use retryscope::search::{Bounds, Chances, Forbid, odds, sample};
+use retryscope::search::{Bounds, Chances, Forbid, odds};
 use retryscope::sim::Simulator;
 use retryscope_core::internal::spec::RunSpec;
 
@@ -92,12 +92,14 @@ fn plans_of_the_table_one_core(bencher: Bencher) {
 #[divan::bench]
 fn map_60_by_60_one_core(bencher: Bencher) {
     let axis = |name: &str, to: u64| {
-        let parameter = Parameter::named(name).expect("a parameter");
+        let parameter = PARAMETERS.into_iter().find(|parameter| parameter.name == name).expect("a parameter");
         Axis { parameter, values: (0..60).map(|n| 1_000 + n * (to - 1_000) / 59).collect() }
     };
-    bencher
-        .counter(ItemsCount::new(3_600_usize))
-        .bench_local(|| Map::new(scenario(), axis("timeout", 60_000), axis("lateness", 120_000)).finish());
+    bencher.counter(ItemsCount::new(3_600_usize)).bench_local(|| {
+        let mut map = Map::new(scenario(), axis("timeout", 60_000), axis("lateness", 120_000));
+        RunSpec::from_scenario(scenario()).advance_map(&mut map, 3_600);
+        map
+    });
 }
 
 /// One item is one plan under the default bounds, including the sweeps for its delays.
@@ -176,7 +178,7 @@ fn sampled_all_cores(bencher: Bencher) {
     let never = std::sync::atomic::AtomicBool::new(false);
     bencher
         .counter(ItemsCount::new(100_000_usize))
-        .bench_local(|| pool.install(|| sample::sample(&scenario, &chances, 100_000, 0, &never)));
+        .bench_local(|| pool.install(|| RunSpec::from_scenario(scenario.clone()).sample(&chances, 100_000, 0, &never)));
 }
 
 fn scenario() -> Scenario {

@@ -30,17 +30,13 @@ use std::io;
 use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 
-#[expect(deprecated, reason = "keeps the released path")]
-pub use address::address_here;
 use ballot::Ballot;
-use parking_lot::Mutex;
-use retryscope_io::http::listen;
-use retryscope_screen::internal::lesson::voting::{Ballot as PhoneControl, Question, Reveal, Slide};
-// The rate limit for new voters from one IP address.
-pub use ballot::NEW_OF_ADDRESS;
 use gate::Signer;
 use handout::Handout;
+use parking_lot::Mutex;
 use quiz::QuizNumbering;
+use retryscope_io::http::listen;
+use retryscope_screen::internal::lesson::voting::{Ballot as PhoneControl, Question, Reveal, Slide};
 use seats::SeatSite;
 use workshop::WorkshopState;
 

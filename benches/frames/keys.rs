@@ -5,9 +5,9 @@
 
 use std::time::{Duration, Instant};
 
-use retryscope::tui::app::StatusMessage;
-use retryscope::tui::picture::{Canvas, Picture};
-use retryscope::tui::view;
+use retryscope_screen::internal::app::draw;
+use retryscope_screen::internal::frame::input::StatusMessage;
+use retryscope_screen::internal::widgets::picture::{Canvas, Picture};
 
 use super::{press, timing_out};
 
@@ -95,10 +95,10 @@ fn measure(attempts: u32, opening: &str, key: &str) -> Duration {
     let mut app = timing_out(attempts);
     for keys in ["", opening] {
         press(&mut app, keys);
-        canvas.update(|frame| view::draw(frame, &app));
+        canvas.update(|frame| draw::draw(frame, &app));
     }
     let start = Instant::now();
     press(&mut app, key);
-    divan::black_box(canvas.update(|frame| view::draw(frame, &app)));
+    divan::black_box(canvas.update(|frame| draw::draw(frame, &app)));
     start.elapsed()
 }

@@ -7,7 +7,7 @@ use std::collections::{BinaryHeap, HashMap};
 use retryscope::model::fault::{MessageDelivery, RequestDelivery};
 use retryscope::model::strategy::{KeyPolicy, OnExhausted, Reaction, Verify};
 use retryscope::model::{Scenario, key};
-use retryscope::sim::Simulator;
+use retryscope::sim::simulate;
 use retryscope::trace::Report;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -155,7 +155,7 @@ impl World<'_> {
 /// Checks that both simulators agree on all 16 runs.
 pub(super) fn agrees() {
     for scenario in Scenario::presets() {
-        let tally = Simulator::default().count(&scenario).expect("few events");
+        let tally = simulate(&scenario).expect("few events").tally();
         let report = tally.report().map_or_else(String::new, |(_, report)| Report::to_string(&report));
         assert_eq!(run(&scenario), (tally.charges as usize, report), "{:?}", scenario.fault.name);
     }

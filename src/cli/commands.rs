@@ -8,7 +8,7 @@ use retryscope_core::internal::report::{ReportLength, check_advice, write_check_
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::json::{self, quote};
 use retryscope_core::model::task::Name;
-use retryscope_core::model::{Scenario, gallery, key};
+use retryscope_core::model::{gallery, key};
 use retryscope_core::report;
 use retryscope_core::report::check::CheckResult;
 use serde_json::{Map, Value};
@@ -18,21 +18,11 @@ pub use super::lesson::check as lesson_check;
 use super::output::{
     EXIT_FAILED, EXIT_OK, Failure, ignore_closed_pipe, print, print_advice, warn, with_lf_line_endings,
 };
-use super::values::{CiFormat, Format, SetOptions, SummaryFormat, Which as RunSelection};
-use super::{progress, summary};
+use super::progress;
+use super::values::{CiFormat, Format, Which as RunSelection};
 
 /// The lines that `check` reserves above its advice: two for the verdict, and a blank one.
 const CHECK_VERDICT_LINES: usize = 3;
-
-/// `summary`: runs every selected strategy under every selected fault (16 runs by default). The strategy and fault of
-/// `scenario` are added to the table, and its other settings apply to all runs.
-pub fn summary(
-    strategies_and_faults: &SetOptions,
-    scenario: Scenario,
-    format: SummaryFormat,
-) -> Result<String, Failure> {
-    summary::render(strategies_and_faults, &RunSpec::from_scenario(scenario), format)
-}
 
 /// `run`: prints one run and its warnings.
 pub fn run(selection: &RunSelection, format: Format) -> Result<u8, Failure> {
@@ -47,12 +37,6 @@ pub fn run(selection: &RunSelection, format: Format) -> Result<u8, Failure> {
         Format::Json => ignore_closed_pipe(write_run_json(&run, BufWriter::new(io::stdout().lock())))?,
     }
     Ok(EXIT_OK)
-}
-
-/// `check`: prints one line per scenario or saved run, and fails unless each meets its expectations. With `strict`,
-/// warnings fail too. If any file is unreadable, reports all such files and gives no verdict.
-pub fn check(files: &[PathBuf], strict: bool, format: CiFormat) -> Result<u8, Failure> {
-    check_files(files, CheckFlags { strict, details: true }, format)
 }
 
 /// The options of `check` that are on or off.

@@ -110,7 +110,7 @@ pub(super) struct ExploreArgs {
 
 /// One value of `--outcomes`. Despite its released name, that option selects the faults to inject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FaultSelector {
+pub(super) enum FaultSelector {
     All,
     One(FaultKind),
     /// A temporary service outage.

@@ -9,7 +9,6 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
-use retryscope_core::challenge::Challenge;
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::json::with_schema_hints;
 use retryscope_core::internal::lesson::ineffective_marks;
@@ -141,11 +140,6 @@ pub(super) fn read_challenge_spec(file: &Path) -> Result<ChallengeSpec, String> 
     ChallengeSpec::from_json(&text(file)?).map_err(|errors| describe_errors(Kind::Challenge, file, errors))
 }
 
-/// Reads a challenge file that has no pinned or hashed key, and no `whatIf`.
-pub fn challenge(file: &Path) -> Result<Challenge, String> {
-    Challenge::from_json(&text(file)?).map_err(|errors| describe_errors(Kind::Challenge, file, errors))
-}
-
 /// Loads a lesson file or the built-in lesson. `short` skips the optional chapters.
 pub fn lesson_state(file: Option<&Path>, short: bool) -> Result<LessonState, Failure> {
     let Some(file) = file else {
@@ -250,12 +244,6 @@ pub(super) fn open_bytes(file: &Path) -> io::Result<Box<dyn Read>> {
 pub fn in_file(file: &Path, errors: json::Errors) -> String {
     let lines: Vec<String> = errors.into_iter().map(|error| format!("{}: {error}", shown(file))).collect();
     lines.join("\n")
-}
-
-/// Formats the errors of a file that should be of the `wanted` kind. This is the released name of `describe_errors`.
-#[deprecated = "the program no longer uses it"]
-pub fn in_a(wanted: Kind, file: &Path, errors: json::Errors) -> String {
-    describe_errors(wanted, file, errors)
 }
 
 /// If the file cannot be of the `wanted` kind, one line replaces all its errors, as in "mine.json: found a lesson,

@@ -13,9 +13,3 @@ pub(super) const INTERRUPTED: u8 = 130;
 pub fn flag() -> Result<Arc<AtomicBool>, String> {
     signals::interrupt_flag().map_err(|error| format!("cannot install a Ctrl-C handler: {}", cause(&error)))
 }
-
-/// Installs the signal handlers that every command needs.
-#[deprecated(note = "`cli::main` does this")]
-pub fn defuse() {
-    signals::init();
-}

@@ -31,11 +31,6 @@ impl From<String> for Failure {
 }
 
 impl Failure {
-    /// Prints the error and returns the exit status. This is the released name of `print_and_return_status`.
-    pub fn tell(self) -> u8 {
-        self.print_and_return_status()
-    }
-
     pub(super) fn print_and_return_status(self) -> u8 {
         match self {
             Self::Usage(error) if error.use_stderr() => {
@@ -92,11 +87,6 @@ pub(super) fn print_json_file(json: &str) -> Result<(), Failure> {
 /// An embedded file with LF line endings, even if the program was built from a checkout with CRLF.
 pub(super) fn with_lf_line_endings(embedded: &str) -> String {
     embedded.replace("\r\n", "\n")
-}
-
-/// Converts the result of a write. This is the released name of `ignore_closed_pipe`.
-pub fn written(result: io::Result<()>) -> Result<(), Failure> {
-    ignore_closed_pipe(result)
 }
 
 /// A closed pipe, as with `| head`, is not an error.

@@ -87,23 +87,6 @@ pub(super) fn with_bar<T>(label: &str, work: impl FnOnce(&Progress) -> T) -> T {
 
 // The released names of the functions above.
 
-/// Starts the global thread pool with `jobs` threads (default: one per core).
-pub fn share(jobs: Option<u16>) -> Result<(), String> {
-    start_thread_pool(jobs)
-}
-
-/// Runs `work` while showing its progress under `label`.
-pub fn shown<T>(label: &str, work: impl FnOnce(&Progress) -> T) -> T {
-    with_bar(label, work)
-}
-
-impl Progress {
-    /// Sets the number of finished items and the total.
-    pub fn say(&self, (done, total): (usize, usize)) {
-        self.set(done, total);
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

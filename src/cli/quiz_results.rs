@@ -49,7 +49,7 @@ pub(super) struct QuestionResult {
 
 impl QuizResults {
     fn of(quiz: &LessonState) -> Self {
-        let topics = quiz.items().map(|(beat, _question, _poll)| beat.title.clone());
+        let topics = quiz.questions_with_polls().map(|(beat, _question, _poll)| beat.title.clone());
         let items = topics
             .zip(answers_per_question(quiz))
             .map(|(about, QuestionScore { right, of: answered })| QuestionResult { about, answered, right });

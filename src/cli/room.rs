@@ -101,7 +101,7 @@ pub(super) fn require_terminal() -> Result<(), String> {
 
 fn connect_to_app(room: &Room, app: &mut App) -> Result<(), String> {
     let mut phones = phones_of(room);
-    if app.lesson_state().is_quiz() {
+    if app.lesson_state().is_quiz_hiding_answers() {
         number_questions(room, app.lesson_state());
         app.open_room(phones);
         return Ok(());

@@ -5,6 +5,5 @@ pub mod import;
 pub mod lab;
 pub(super) mod probe;
 
-pub(super) use retryscope_tools::import::Selection;
 pub(super) use retryscope_tools::internal::mask_secrets;
 pub(super) use retryscope_tools::lab::faults::names as lab_fault_names;

@@ -153,14 +153,6 @@ impl SetOptions {
         distinct_presets(&self.faults, &names_selected_by_all)
     }
 
-    /// The scenario around which a summary is built. Each cell copies it, and replaces the strategy and the fault.
-    pub fn around(&self, contract: Option<Contract>, file: Option<&Path>) -> Result<Scenario, String> {
-        match file {
-            Some(file) => input::scenario(file),
-            None => Ok(self.first_scenario(contract)),
-        }
-    }
-
     /// The first selected strategy under the first selected fault.
     pub(super) fn first_scenario(&self, contract: Option<Contract>) -> Scenario {
         // Neither list is empty, because both default to the main four.

@@ -114,6 +114,11 @@ pub mod report {
     }
 }
 
+pub mod search {
+    pub use crate::search::explore::size::highest_estimate;
+    pub use crate::search::fix::every_plan::{SweepUntil, run_plans};
+}
+
 pub mod spec {
     pub use crate::model::spec::conversion::{changes_only_prose, crash_and_rewording_of_strategy, rewording_in};
     #[cfg(feature = "schema")]

@@ -169,18 +169,6 @@ pub struct ResolvedQuestion {
 }
 
 impl Lesson {
-    /// The chapters of [`Talk::built_in`], without those of [`Self::advanced`].
-    pub fn built_in() -> Self {
-        Talk::built_in().into_main_lesson()
-    }
-
-    /// The chapters at the end of the built-in talk. Unlike `extra` chapters, they open only on request.
-    pub fn advanced() -> Self {
-        let advanced = Talk::built_in().into_advanced_lesson();
-        let about = "Answers about operation IDs, crashes, key expiry, SDK retries and the service's half of the fix.";
-        Self { title: Text::new("Questions from the audience"), about: Text::new(about), ..advanced }
-    }
-
     /// The lesson without its extra chapters. Empty if all chapters are extra.
     #[must_use]
     pub fn short(mut self) -> Self {

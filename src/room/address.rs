@@ -29,12 +29,6 @@ struct Drawbacks {
     is_virtual: bool,
 }
 
-/// This machine's address on the local network, if it has one.
-#[deprecated = "the program no longer uses it"]
-pub fn address_here() -> Option<IpAddr> {
-    ranked(interfaces::addresses()).into_iter().find(IpAddr::is_ipv4)
-}
-
 /// The addresses at which other devices may reach a server that listens on all interfaces, the best first.
 pub(crate) fn candidates(bound: SocketAddr) -> Vec<SocketAddr> {
     // An IPv4 listener cannot be reached at an IPv6 address.

@@ -26,7 +26,6 @@ const NO_OPTION: Rejection = (StatusCode::BAD_REQUEST, "there is no such answer"
 const NEW_VOTER_RATE: Rate = Rate { burst: 300, per_second: 2 };
 /// The rate limit for first-time voters per address, as (burst size, additional voters per second).
 // This is the public form of `NEW_VOTER_RATE`.
-pub const NEW_OF_ADDRESS: (u32, u32) = (NEW_VOTER_RATE.burst, NEW_VOTER_RATE.per_second);
 /// Votes per device.
 const VOTE_RATE: Rate = Rate { burst: 10, per_second: 2 };
 

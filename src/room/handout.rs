@@ -26,7 +26,7 @@ const PREPARING: Rejection = (StatusCode::SERVICE_UNAVAILABLE, "the lesson is be
 /// Starts exporting `lesson`, for the audience to download once the talk reaches its summary. `phones` is the screen's
 /// link to `room`. A quiz is never offered, because the file would hold its answers.
 pub fn offer_lesson(room: &Room, phones: &mut Phones, lesson: &LessonState) -> io::Result<()> {
-    if lesson.is_quiz() {
+    if lesson.is_quiz_hiding_answers() {
         return Ok(());
     }
 

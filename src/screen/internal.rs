@@ -49,8 +49,8 @@ pub const fn app_of(runtime: &mut Runtime) -> &mut App {
 }
 
 /// Performs an action as its key would.
-pub fn perform(app: &mut App, action: Action) {
-    app.apply_action(Some(action));
+pub fn perform(app: &mut App, action: Action) -> ControlFlow {
+    app.apply_action(Some(action))
 }
 
 /// Like [`App::key`]. `repeated_after` is the time since the last press, if this press repeats it.

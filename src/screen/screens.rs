@@ -39,9 +39,9 @@ pub(crate) mod details {
 }
 
 /// Every setting of a run.
-pub(crate) mod editor {
+pub mod editor {
     pub(crate) mod actions;
-    pub(crate) mod state;
+    pub mod state;
     pub(crate) mod view;
 }
 
@@ -103,9 +103,9 @@ pub(crate) mod run {
 }
 
 /// Many variations of the current run.
-pub(crate) mod search_map {
+pub mod search_map {
     pub(crate) mod actions;
-    pub(crate) mod state;
+    pub mod state;
     pub(crate) mod view;
 }
 
@@ -123,8 +123,8 @@ pub(crate) mod what_if {
 }
 
 /// The causes of an outcome, and the fix.
-pub(crate) mod why {
+pub mod why {
     pub(crate) mod actions;
-    pub(crate) mod state;
+    pub mod state;
     pub(crate) mod view;
 }

@@ -18,6 +18,7 @@ mod output;
 pub mod panics;
 pub mod runtime;
 mod screen;
+mod threads;
 
 use std::time::{Duration, Instant};
 use std::{fmt, io, thread};
@@ -34,13 +35,7 @@ use screen::Screen;
 
 use crate::keys::ControlFlow;
 use crate::lesson::state::Page;
-use crate::runs::task::Spawner;
 use crate::theme::Appearance;
-
-/// Gives each background task a thread of its own.
-pub(crate) fn thread_spawner() -> Spawner {
-    Spawner::new(|job| _ = thread::Builder::new().name("search".to_owned()).spawn(|| job.run()))
-}
 
 /// A full-screen program driven by [`run`].
 pub trait Program {
@@ -134,14 +129,6 @@ const CANNOT_WRITE: &str = "Cannot write to the terminal";
 
 fn context(problem: &'static str) -> impl Fn(io::Error) -> Error {
     move |cause| Error(problem, cause)
-}
-
-/// Runs `program` until it quits or a signal ends it, restores the terminal and returns the exit status.
-///
-/// Call this once, shortly before the process exits: the signal handlers stay installed. A closed
-/// terminal counts as `SIGHUP`. On a panic, the terminal is restored before the message is printed.
-pub fn run(program: &mut impl Program) -> Result<u8, Error> {
-    run_with(program, ThemeChoice::Fixed, &ProgramExtensions::none())
 }
 
 /// Like [`run`], with a choice of what a light terminal does to the theme, and the program's [`ProgramExtensions`].

@@ -49,7 +49,5 @@ pub(crate) use ledger::{ChangedRetry, KnownNonWrites, OperationIdComparison, Unm
 pub use ledger::{Counting, DeliveryId, Effect, Ledger};
 pub(crate) use outline::lasting_values;
 pub use payload::Fingerprint;
-#[expect(deprecated, reason = "keeps the released path")]
-pub use response::has_error;
 pub use response::{EffectRange, Outcome, Response, estimate, object_id};
 pub(crate) use response::{ReplayValues, is_object_id_field};

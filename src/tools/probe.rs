@@ -68,19 +68,6 @@ impl Probe {
         report::render_dry_run(&self.target, format)
     }
 
-    /// Runs the checks, calling `progress` before each. Setting `stop` ends the run with [`Error::Interrupted`].
-    pub fn run(&self, mut progress: impl FnMut(Check), stop: &AtomicBool) -> Result<Report, Error> {
-        let mut reported_check = None;
-        let on_new_check = |update: Progress| {
-            let check = update.check;
-            if reported_check != Some(check) {
-                reported_check = Some(check);
-                progress(check);
-            }
-        };
-        self.run_with_progress(on_new_check, stop)
-    }
-
     /// Like [`run`](Self::run), but also calls `progress` many times a second, with an estimate of the time left.
     pub fn run_with_progress(&self, mut progress: impl FnMut(Progress), stop: &AtomicBool) -> Result<Report, Error> {
         let tracker = ProgressTracker::new(&mut progress);

@@ -8,7 +8,6 @@ mod corrected_verdicts;
 mod files;
 mod json;
 mod lab;
-mod library;
 
 use std::fs;
 use std::path::PathBuf;

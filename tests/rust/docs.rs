@@ -121,7 +121,11 @@ fn documented_counts_are_current() {
     for name in Fault::names().into_iter().chain(Strategy::names()) {
         assert!(scenarios.contains(&format!("\n| `{name}` |")), "docs/reference/scenarios.md has no row for {name}");
     }
-    assert_eq!(retryscope::advise::questions().len(), 10, "the help and docs say that there are ten questions");
+    assert_eq!(
+        retryscope_core::internal::advise::all_questions().len(),
+        10,
+        "the help and docs say that there are ten questions"
+    );
 }
 
 /// The README and every page of the docs, with its text.

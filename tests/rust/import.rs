@@ -5,7 +5,6 @@ mod codex;
 mod command;
 mod conventions;
 mod coverage;
-mod deprecated;
 mod effects;
 mod error_wordings;
 mod event_log;

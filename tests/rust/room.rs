@@ -18,17 +18,19 @@ use std::time::{Duration, Instant};
 use std::{fmt, thread};
 
 use clap::ValueEnum as _;
-use retryscope::room::{NEW_OF_ADDRESS, Room};
-use retryscope::tui::ControlFlow;
-use retryscope::tui::app::{App, Overlay};
-use retryscope::tui::ballot::{Ballot, Phones, Question};
-use retryscope::tui::keys::Action;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::picture::Picture;
-use retryscope::tui::theme::{Appearance, Theme};
+use retryscope::room::Room;
+use retryscope_screen::internal::app::{App, Overlay};
+use retryscope_screen::internal::keys::Action;
+use retryscope_screen::internal::keys::ControlFlow;
 use retryscope_screen::internal::lesson::join_address::JoinAddress;
+use retryscope_screen::internal::lesson::state::LessonState;
 use retryscope_screen::internal::lesson::voting::phones_with_addresses;
+use retryscope_screen::internal::lesson::voting::{Ballot, Phones, Question};
+use retryscope_screen::internal::theme::{Appearance, Theme};
+use retryscope_screen::internal::widgets::picture::Picture;
 
+use crate::support::main_lesson;
+use crate::tui::paint::act;
 use crate::tui::paint::press_unchecked;
 
 /// A test client. Each request uses a new connection.
@@ -212,9 +214,9 @@ fn discarding_cookies_is_rate_limited_and_shown_to_the_speaker() {
     let mut app = App::with_lesson(LessonState::built_in(), Appearance::default()).expect("short runs");
     let room = room();
     app.open_room(Phones::new(room.clone(), "http://192.0.2.1:4243".to_owned(), ""));
-    app.update(Some(Action::PageForward));
+    act(&mut app, Action::PageForward);
     while app.lesson().expect("the lesson").beat().question.is_none() {
-        app.update(Some(Action::PageForward));
+        act(&mut app, Action::PageForward);
     }
     // Voting opens once the question's run has stopped.
     app.advance(Duration::from_secs(60));
@@ -230,7 +232,8 @@ fn discarding_cookies_is_rate_limited_and_shown_to_the_speaker() {
         answers.push(laptop.vote(number, 1));
     }
     let counted = answers.iter().filter(|status| **status == 200).count();
-    let (most, a_second) = NEW_OF_ADDRESS;
+    // The limits on new voters from one address.
+    let (most, a_second) = (300_u32, 2_u32);
     let later = u64::from(a_second) * (begun.elapsed().as_secs() + 1);
     assert!((u64::from(most)..=u64::from(most) + later).contains(&(counted as u64)), "{counted}");
     assert!(answers.iter().all(|status| [200, 429].contains(status)), "{answers:?}");
@@ -270,10 +273,10 @@ fn votes_stay_hidden_until_shown_and_a_second_round_follows() {
         assert!(page.contains("http://192.168.100.100:4243"), "the address can be copied\n{page}");
         insta::assert_snapshot!(format!("join-{}x{}", size.0, size.1), page);
     }
-    app.update(Some(Action::PageForward));
+    act(&mut app, Action::PageForward);
     assert_eq!(app.overlay, None, "any key continues");
     while app.lesson().expect("the lesson").beat().question.is_none() {
-        app.update(Some(Action::PageForward));
+        act(&mut app, Action::PageForward);
     }
     // Voting opens once the question's run has stopped.
     app.advance(Duration::from_secs(60));
@@ -290,23 +293,23 @@ fn votes_stay_hidden_until_shown_and_a_second_round_follows() {
     assert!(hidden.contains("1 voted; v shows them."), "{hidden}");
     // The speaker's digits choose an answer, and + counts a hand for it; neither is a vote by accident.
     for digit in [1, 1, 0] {
-        app.update(Some(Action::Nth(digit)));
+        act(&mut app, Action::Nth(digit));
     }
-    assert_eq!(app.lesson_state().poll().voted(), 1);
+    assert_eq!(app.lesson_state().poll().turnout_this_round(), 1);
     assert_eq!(counted(&app), "");
-    app.update(Some(Action::Room));
+    act(&mut app, Action::HandsOrVotes);
     assert_eq!(counted(&app), "1", "there is no second round yet");
     // The second round hides the totals again.
-    app.update(Some(Action::Count));
+    act(&mut app, Action::SwitchVotingRound);
     let second = open(&mut phone);
     assert_eq!((&second["question"], &second["second"]), (&(number + 1).into(), &true.into()));
     assert_eq!(counted(&app), "");
     assert_eq!(phone.vote(number + 1, 0), 200);
     app.advance(Duration::from_millis(250));
     // The answer is shown, and with it both counts; nobody can vote any more.
-    app.update(Some(Action::PageForward));
+    act(&mut app, Action::PageForward);
     assert!(open(&mut phone)["result"].is_null(), "phones wait for the animation");
-    while let Some(wait) = app.wake() {
+    while let Some(wait) = app.time_to_next_advance() {
         app.advance(wait);
     }
     let result = &open(&mut phone)["result"];
@@ -314,28 +317,28 @@ fn votes_stay_hidden_until_shown_and_a_second_round_follows() {
     assert_eq!(phone.vote(number + 1, 1), 409);
     assert_eq!(counted(&app), "1 0");
     // Turning back reopens the same round with its votes, still hidden.
-    app.update(Some(Action::PageBack));
+    act(&mut app, Action::PageBack);
     let again = open(&mut phone);
     assert!(again["result"].is_null());
     assert_eq!((&again["question"], &again["mine"]), (&(number + 1).into(), &0.into()));
     assert_eq!(counted(&app), "");
     assert_eq!(phone.vote(number + 1, 1), 200);
-    app.update(Some(Action::Count));
+    act(&mut app, Action::SwitchVotingRound);
     assert_eq!((open(&mut phone)["question"].clone(), counted(&app)), (number.into(), String::new()));
     // Totals that the speaker has shown stay visible.
-    app.update(Some(Action::Count));
-    for action in [Action::Room, Action::PageForward, Action::PageBack] {
-        app.update(Some(action));
+    act(&mut app, Action::SwitchVotingRound);
+    for action in [Action::HandsOrVotes, Action::PageForward, Action::PageBack] {
+        act(&mut app, action);
     }
     assert_eq!(counted(&app), "1 1");
-    app.update(Some(Action::Join));
+    act(&mut app, Action::ShowJoinAddress);
     assert_eq!(app.overlay, Some(Overlay::Join), "a key shows how to join");
     // Home clears the votes only on the second press, and its first leaves the vote open.
-    app.update(Some(Action::Close));
+    act(&mut app, Action::Close);
     let page = app.lesson_state().page();
-    app.update(Some(Action::FirstPage));
+    act(&mut app, Action::FirstPage);
     assert_eq!((app.lesson_state().page(), room.votes(number, 2)), (page, vec![0, 1]));
-    app.update(Some(Action::FirstPage));
+    act(&mut app, Action::FirstPage);
     assert_eq!(room.votes(number, 2), [0, 0]);
 }
 
@@ -373,14 +376,12 @@ impl Ballot for LastMoment {
 
 #[test]
 fn a_vote_during_a_page_turn_counts() {
-    for lesson in
-        [LessonState::new(retryscope::lesson::Lesson::built_in()), LessonState::quiz(LessonState::built_in().lesson)]
-    {
+    for lesson in [LessonState::new(main_lesson()), LessonState::quiz(LessonState::built_in().lesson)] {
         let mut app = App::with_lesson(lesson, Appearance::default()).expect("short runs");
         app.open_room(Phones::new(LastMoment::default(), "http://192.168.100.100:4243".to_owned(), "Anyone can join."));
-        app.update(Some(Action::PageForward));
+        act(&mut app, Action::PageForward);
         while !app.lesson_state().is_at_end() {
-            app.update(Some(Action::PageForward));
+            act(&mut app, Action::PageForward);
         }
         let score = app.lesson_state().score();
         assert_eq!((score.hands[0] as usize, score.skipped), (score.all, 0));
@@ -396,15 +397,15 @@ fn voting_waits_for_the_join_screen_and_quitting_needs_confirmation() {
     app.open_room(Phones::new(room, "http://192.168.100.100:4243".to_owned(), "Anyone can join."));
     let mut is_open = || !phone.ask("GET", "/question", "", "").body.contains("null}");
     assert!(!is_open(), "the code is still on the screen");
-    app.update(Some(Action::PageForward));
+    act(&mut app, Action::PageForward);
     assert!(is_open());
-    app.update(Some(Action::Join));
+    act(&mut app, Action::ShowJoinAddress);
     assert!(is_open(), "showing the join screen again keeps it open");
-    assert_eq!((app.update(Some(Action::Quit)), app.overlay), (ControlFlow::Continue, None));
+    assert_eq!((act(&mut app, Action::Quit), app.overlay), (ControlFlow::Continue, None));
     assert!(screen(&app, 80, 24).contains("Press q again to quit"));
-    app.update(Some(Action::Nth(0)));
-    assert_eq!(app.update(Some(Action::Quit)), ControlFlow::Continue, "something else was pressed between");
-    assert_eq!(app.update(Some(Action::Quit)), ControlFlow::Quit(0));
+    act(&mut app, Action::Nth(0));
+    assert_eq!(act(&mut app, Action::Quit), ControlFlow::Continue, "something else was pressed between");
+    assert_eq!(act(&mut app, Action::Quit), ControlFlow::Quit(0));
 }
 
 #[test]
@@ -427,7 +428,7 @@ fn the_qr_code_is_black_on_white_in_every_theme() {
 #[test]
 fn the_join_key_explains_how_to_open_a_room() {
     let mut app = App::with_lesson(LessonState::built_in(), Appearance::default()).expect("short runs");
-    app.update(Some(Action::Join));
+    act(&mut app, Action::ShowJoinAddress);
     assert!(screen(&app, 80, 24).contains("--room"));
 }
 

@@ -6,6 +6,14 @@ pub(crate) mod generators;
 pub(crate) mod releases;
 pub(crate) mod text;
 
+use retryscope::lesson::Lesson;
+use retryscope::lesson::Talk;
+use retryscope::model::Scenario;
+use retryscope::search::map::Map;
+use retryscope::trace::Trace;
+use retryscope_core::internal::report::write_run_json;
+use retryscope_core::internal::spec::RunSpec;
+use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -38,4 +46,31 @@ pub(crate) fn run_on_file(command: &str, file: &serde_json::Value) -> (i32, Stri
     child.stdin.take().unwrap().write_all(file.to_string().as_bytes()).unwrap();
     let output = child.wait_with_output().unwrap();
     (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+}
+
+/// The run of a scenario without circumstances.
+pub(crate) fn spec_of(scenario: &Scenario) -> RunSpec {
+    RunSpec::from_scenario(scenario.clone())
+}
+
+/// The built-in lesson without its staging, and without its advanced chapters.
+pub(crate) fn main_lesson() -> Lesson {
+    let Talk { mut lesson, main_chapters, .. } = Talk::built_in();
+    lesson.chapters.truncate(main_chapters);
+    lesson.beats.retain(|beat| beat.chapter < main_chapters);
+    lesson
+}
+
+/// The output of `retryscope run --format json`.
+pub(crate) fn run_json(run: &Trace) -> Value {
+    let mut written = Vec::new();
+    write_run_json(run, &mut written).unwrap();
+    serde_json::from_slice(&written).unwrap()
+}
+
+/// Simulates every cell of a map.
+pub(crate) fn finished(mut map: Map) -> Map {
+    let (_, cells) = map.progress();
+    spec_of(&map.base).advance_map(&mut map, cells);
+    map
 }

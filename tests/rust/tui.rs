@@ -14,7 +14,6 @@ mod frame;
 pub(crate) mod game;
 mod key_bar;
 mod keys;
-mod ladder;
 pub(crate) mod lesson;
 mod nouns;
 mod pace;

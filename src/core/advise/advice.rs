@@ -19,7 +19,6 @@
 //! | `Answers` | The service has to change too. | The stopgap | No |
 //! | `None` | No remedy was found. | The stopgap | No |
 
-use super::spec::SpecAdvice;
 use super::{Answer, without_fault};
 use crate::model::Scenario;
 use crate::search::fix::{Fix, SweepResult};
@@ -71,20 +70,6 @@ impl Advice {
     /// Whether the task can complete, and no run ends in a duplicate or a false report of "completed" or "failed".
     pub const fn is_safe(&self) -> bool {
         self.now.passes()
-    }
-
-    /// The smallest failing run, if there is one.
-    pub fn counterexample(&self) -> Option<Scenario> {
-        SpecAdvice::from(self).counterexample().map(|run| run.to_scenario())
-    }
-
-    /// The user's scenario with the recommended policy.
-    ///
-    /// A [`Scenario`] cannot express a pinned key, so it gets the closest plain strategy. If the recommended client
-    /// resends, that strategy uses one key for all attempts. If the client sends once, it makes a single attempt.
-    pub fn recommended(&self) -> Scenario {
-        // `recommended_scenario` comes without a fault, so put the user's fault back.
-        Scenario { fault: self.scenario.fault.clone(), ..SpecAdvice::from(self).recommended_scenario() }
     }
 
     /// The results of the recommended policy against today's service. Without a new policy or a stopgap, those are the

@@ -1,12 +1,11 @@
 //! How many faults `retryscope advise` tries. A user waits for the verdict, so the search has to stay small.
 
-use super::searched::with_time_for_requests_to_overlap;
 use super::spec::SpecAdvice;
 use crate::model::Scenario;
 use crate::model::fault::OutageResponse;
 use crate::model::spec::RunSpec;
 use crate::model::strategy::Attempts;
-use crate::search::{Bounds, explore};
+use crate::search::Bounds;
 
 /// Faults are injected into at most this many calls, which keeps the search interactive.
 const CALLS_MAX: u32 = 12;
@@ -35,11 +34,6 @@ pub(super) fn with_affordable_pauses(mut bounds: Bounds, run: &RunSpec) -> Bound
         bounds.pauses -= 1;
     }
     bounds
-}
-
-/// Whether a search within the whole [`bounds`] will finish in reasonable time.
-pub fn is_affordable(scenario: &Scenario) -> bool {
-    explore::is_affordable(&with_time_for_requests_to_overlap(scenario), &bounds(scenario))
 }
 
 /// The start of the error message for a run that is too large to search. It follows a prefix such as "strategy: ".

@@ -84,17 +84,6 @@ pub struct Answer {
     pub(super) is_guess: bool,
 }
 
-/// All questions, for use with a `Scenario`.
-///
-/// The answer `pinned` is left out of the question about the client's key, because a `Scenario` cannot express it.
-pub fn questions() -> Vec<Question> {
-    let mut questions = all_questions();
-    for question in &mut questions {
-        question.answers.retain(|answer| answer.client_key() != Some("pinned"));
-    }
-    questions
-}
-
 /// Whether the earlier answers leave a reason to ask this question.
 pub fn is_relevant(question: &Question, run: &RunSpec) -> bool {
     let scenario: &Scenario = run.settings();

@@ -1,13 +1,10 @@
 //! The verdict of `retryscope advise` in a few lines. The [ticket](super::ticket) has the whole advice.
 
-use super::Advice;
-use super::limits::search_bounds;
 use super::spec::{SpecAdvice, without_fault_or_expectations};
 use crate::model::Scenario;
 use crate::model::contract::Keys;
-use crate::model::fault::{CallFault, RequestDelivery};
 use crate::model::kind::words;
-use crate::model::spec::{HasSpec as _, PinOptions, RunSpec};
+use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, Survival, Verify};
 use crate::recipe::fix::{SendOnceReason, guessed_retention_warning};
 use crate::recipe::vendor;
@@ -15,35 +12,7 @@ use crate::search::assumption::{PERSON_MUST_WAIT_SENTENCE, if_clause_suffix};
 use crate::search::coverage::{self, StatedFault};
 use crate::search::fix::SweepResult;
 use crate::search::safety::assumed::{crash_hint, describe_harm};
-use crate::search::safety::sweep;
 use crate::trace::OutcomeKind;
-
-const REDELIVERY_REMAINS: &str =
-    "A queue or a proxy can still deliver that one request twice. Only the service can prevent such a duplicate.";
-
-impl Advice {
-    /// The verdict and the extent of the search, as one paragraph.
-    pub fn verdict(&self) -> String {
-        self.verdict_lines().join(" ")
-    }
-
-    /// The verdict, followed by its details. A pass names its assumptions in the first line. The second line is an
-    /// example of a failure, or says what "safe" means.
-    pub fn verdict_lines(&self) -> Vec<String> {
-        SpecAdvice::from(self).verdict_lines()
-    }
-
-    /// The fix as one paragraph.
-    pub fn fix_summary(&self) -> String {
-        let no_bullet = "";
-        SpecAdvice::from(self).ticket().fix_lines(no_bullet).join(" ")
-    }
-
-    /// The fix as short lines. Each step starts with `- `, as in a Markdown list.
-    pub fn fix_lines(&self) -> Vec<String> {
-        SpecAdvice::from(self).ticket().fix_lines("- ")
-    }
-}
 
 impl SpecAdvice {
     /// The verdict, followed by its details.
@@ -221,23 +190,4 @@ fn completes_with(run: &RunSpec, change: fn(&mut Scenario)) -> bool {
     let faultless = without_fault_or_expectations(&run.with_circumstances_inlined());
     let changed = faultless.edited(|parts| change(&mut parts.base_scenario));
     changed.simulate().is_ok_and(|trace| trace.worst() == OutcomeKind::Right)
-}
-
-/// Simulates the failure in `check` again, on `run`, and says "It can still …". `None` if there is no failure, or if
-/// the failure does not recur.
-pub(super) fn reproduce_and_describe_harm(run: &RunSpec, check: &SweepResult) -> Option<String> {
-    let failure = sweep::rebuild_failure(run, &search_bounds(run), check)?;
-
-    // A client that sends once has done all that it can. If the network delivers its request twice to a service without
-    // keys, say that only the service can help.
-    let only_fault_is_redelivery =
-        matches!(failure.counterexample.plan.calls[..], [CallFault { request: RequestDelivery::Copied { .. }, .. }]);
-    let record_forbids_resends = run.key_source().pin_options().is_some_and(PinOptions::sends_once);
-    let sends_once = record_forbids_resends || run.settings().strategy.max_attempts.get() == 1;
-    if only_fault_is_redelivery && !run.settings().contract.stores_keys() && sends_once {
-        return Some(REDELIVERY_REMAINS.to_owned());
-    }
-
-    let sentences = format!("It can still {}. Example: {}.", describe_harm(&failure), failure.describe());
-    Some(run.settings().task.effect().substitute_nouns(&sentences))
 }

@@ -61,11 +61,6 @@ pub(crate) fn text_error(text: &str) -> Option<String> {
 }
 
 impl Limit {
-    /// Describes the problem if `text` is blank or does not fit.
-    pub fn refuses(self, text: &str) -> Option<String> {
-        text_error(text).or_else(|| self.overflow_warning(text))
-    }
-
     /// The rows that `text` needs, if a word that is too wide continues on the next one.
     pub(super) fn rows_of(self, text: &str) -> usize {
         wrap(text, self.columns).iter().map(|line| width(line).div_ceil(self.columns)).sum()

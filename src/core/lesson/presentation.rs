@@ -4,8 +4,7 @@
 use super::staging::{Bar, Comparison, PageStop, RecipeDecision, Step};
 use crate::lesson::{BeatStaging, Code, Listing, Pane, Staging, Versus};
 use crate::model::spec::RunSpec;
-use crate::model::wording::Wordings;
-use crate::model::{SimDuration, Task, Text, Time};
+use crate::model::{SimDuration, Text, Time};
 use crate::trace::{Snapshot, Trace};
 
 /// The numbered explanations of single lines of a page's code, in order. Generated code has none.
@@ -94,12 +93,4 @@ pub const fn answer_note(beat: &BeatStaging) -> Option<&Text> {
 /// The time that the speaker plans for a beat's whole chapter.
 pub const fn chapter_duration(beat: &BeatStaging) -> Option<SimDuration> {
     beat.chapter_duration
-}
-
-/// The name of the argument that the lesson's model rewords, and its value in the retry.
-pub fn reworded_name_and_value(task: &Task) -> [String; 2] {
-    // Derive the words from the task, instead of using the fixed "Bill for March" of a payment.
-    let uses_payment_wording = false;
-    let Wordings { name, retry, .. } = Wordings::for_task(task, uses_payment_wording);
-    [name, retry]
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer};
 use super::Pane;
 use crate::model::by_name::{present, schema};
 use crate::model::spec::RunSpec;
-use crate::model::{Fault, Scenario, SimDuration, Text, Time, json};
+use crate::model::{Fault, SimDuration, Text, Time, json};
 
 /// The presentation of a beat's pages. A beat has one page, or two if it asks a question.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -143,13 +143,6 @@ pub struct Versus {
     pub(crate) fault: Fault,
     /// The titles of the page's own run and of the second one.
     pub titles: [Text; 2],
-}
-
-impl Versus {
-    /// The second run, given the page's own.
-    pub fn scenario(&self, own: &Scenario) -> Scenario {
-        Scenario { fault: self.fault.clone(), ..own.clone() }
-    }
 }
 
 /// A page without a run.

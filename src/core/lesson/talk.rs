@@ -79,25 +79,6 @@ impl Talk {
 
         Self { lesson: Lesson { chapters, beats, ..lesson }, staging, main_chapters }
     }
-
-    /// A lesson with only the main chapters.
-    pub(super) fn into_main_lesson(self) -> Lesson {
-        let mut lesson = self.lesson;
-        lesson.chapters.truncate(self.main_chapters);
-        lesson.beats.retain(|beat| beat.chapter < self.main_chapters);
-        lesson
-    }
-
-    /// A lesson with only the advanced chapters, renumbered from 0.
-    pub(super) fn into_advanced_lesson(self) -> Lesson {
-        let mut lesson = self.lesson;
-        lesson.chapters.drain(..self.main_chapters);
-        lesson.beats.retain(|beat| beat.chapter >= self.main_chapters);
-        for beat in &mut lesson.beats {
-            beat.chapter -= self.main_chapters;
-        }
-        lesson
-    }
 }
 
 impl From<Lesson> for Talk {

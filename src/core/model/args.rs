@@ -193,7 +193,7 @@ impl<'de> Visitor<'de> for ArgsVisitor {
 /// An amount in cents, from 1 to [`Args::AMOUNT_MAX`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
-pub struct Cents(pub(super) u64);
+pub(super) struct Cents(pub(super) u64);
 
 schema!(Cents, |_| schemars::json_schema!({ "type": "integer", "minimum": 1, "maximum": Args::AMOUNT_MAX }));
 

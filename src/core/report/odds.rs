@@ -32,9 +32,6 @@ pub struct OddsReport<'a> {
     pub partial: bool,
 }
 
-#[deprecated = "use `OddsReport`"]
-pub type Said<'a> = OddsReport<'a>;
-
 #[derive(Clone, Debug, PartialEq)]
 pub struct Row {
     pub strategy: Text,
@@ -112,10 +109,6 @@ fn key_and_lookup(key: &Value, strategy: &Strategy) -> String {
 
 /// Above this error bound, a million samples are more accurate than enumeration.
 const SAMPLING_ERROR: f64 = 0.002;
-
-pub fn text(report: &OddsReport<'_>) -> String {
-    text_with_setup(report, None)
-}
 
 /// Like [`text`]. If the odds are for a scenario file, `setup` describes its key, service and circumstances.
 pub(crate) fn text_with_setup(report: &OddsReport<'_>, setup: Option<&SetupDescription>) -> String {
@@ -212,11 +205,6 @@ fn write_legend(out: &mut String, rows: &[Row]) -> std::fmt::Result {
         }
     }
     Ok(())
-}
-
-/// The result as JSON. Each outcome has a probability with lower and upper bounds.
-pub fn json(report: &OddsReport<'_>) -> String {
-    json_with_setup(report, None)
 }
 
 pub(crate) fn json_with_setup(report: &OddsReport<'_>, setup: Option<&SetupDescription>) -> String {

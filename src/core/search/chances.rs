@@ -78,21 +78,9 @@ impl Chances {
         chances
     }
 
-    /// Sets the delay distribution and limits faults to the first `calls` calls and lookups.
-    pub fn with(mut self, lateness: Lateness, calls: u32) -> Self {
-        self.lateness = lateness;
-        self.calls = calls;
-        self
-    }
-
     /// The probability of `kind`, 0 to 1.
     pub const fn of(&self, kind: FaultKind) -> f64 {
         self.by_kind[kind as usize]
-    }
-
-    /// The total probability of a fault per lookup if `of_lookup` is set, otherwise per call.
-    pub fn sum(&self, of_lookup: bool) -> f64 {
-        self.likely(of_lookup).map(|(_, probability)| probability).sum()
     }
 
     /// The faults with a non-zero probability, in the order of [`FaultKind::ALL`]. They are those of a lookup if

@@ -13,12 +13,12 @@ use super::extra::{Trigger, ordinary};
 use super::hazard::{Hazard, single_fault_plan};
 use super::safety::ExtraRuns;
 use super::walk::every_plan_while;
+use crate::model::SimDuration;
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::fault::Call;
 use crate::model::number::counted;
 use crate::model::spec::RunSpec;
 use crate::model::strategy::Verify;
-use crate::model::{Scenario, SimDuration};
 use crate::trace::{EventKind, Message, OutcomeKind, Payload};
 
 /// The same bounds without the faults that deliver a request more than once: a copy, or a queue's redelivery
@@ -26,21 +26,6 @@ use crate::trace::{EventKind, Message, OutcomeKind, Payload};
 pub fn without_copies(mut bounds: Bounds) -> Bounds {
     bounds.kinds.retain(|kind| !matches!(kind, FaultKind::Copied | FaultKind::Leased));
     bounds
-}
-
-// Released forms of the two main texts, for a caller that has not simulated the extra runs.
-impl Bounds {
-    /// What a safety check tests, as a phrase. It names the usual extra runs, even if a given safety check makes fewer.
-    pub fn tested(&self) -> String {
-        let extra = if self.has_extra_runs() { "; an agent crash; every attempt failing; ordinary events" } else { "" };
-        format!("{}{extra}", describe_search(self))
-    }
-
-    /// What the check leaves out for this scenario, as a comma-separated list. A policy that passes the check can
-    /// still fail in any of these cases.
-    pub fn untested(&self, scenario: &Scenario) -> String {
-        RunSpec::from_scenario(scenario.clone()).describe_untested(self)
-    }
 }
 
 // ── What was tested ──────────────────────────────────────────────────────────────────────────────

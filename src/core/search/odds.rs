@@ -84,22 +84,6 @@ pub fn odds(scenario: &Scenario, chances: &Chances, cut: f64) -> Result<Odds, To
     }
 }
 
-/// Like [`odds`], but with a limit on the work.
-///
-/// It computes rough odds first, and then repeats with lower pruning thresholds, down to `cut`. If the work grows too
-/// large or `stop` is set, it returns the last complete result, if any, which has a larger error. If a single
-/// run exceeds the event limit, it returns that failure instead, even if it already has rough odds.
-///
-/// Despite this function's name, the limit is on simulated events, and no clock is read.
-pub fn odds_in_time(
-    scenario: &Scenario,
-    chances: &Chances,
-    cut: f64,
-    stop: &AtomicBool,
-) -> Option<Result<Odds, TooManyEvents>> {
-    odds_within_work_limit(&RunSpec::from_scenario(scenario.clone()), chances, cut, stop)
-}
-
 pub(super) fn odds_within_work_limit(
     spec: &RunSpec,
     chances: &Chances,

@@ -58,13 +58,8 @@ pub(super) struct ExtraRun {
 }
 
 impl ExtraRuns {
-    /// Simulates the runs. There are none if `bounds` allows no fault, or leaves out one of [`FaultKind::USUAL`].
-    pub fn new(scenario: &Scenario, bounds: &Bounds) -> Self {
-        Self::of_spec(&RunSpec::from_scenario(scenario.clone()), bounds)
-    }
-
     /// Like [`Self::new`], for a [`RunSpec`].
-    pub(crate) fn of_spec(spec: &RunSpec, bounds: &Bounds) -> Self {
+    pub fn of_spec(spec: &RunSpec, bounds: &Bounds) -> Self {
         if bounds.has_extra_runs() {
             Self::simulate_all(spec, bounds)
         } else {

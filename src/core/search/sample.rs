@@ -10,7 +10,7 @@ use super::walk::Target;
 use crate::model::draw::{self, Stream};
 use crate::model::fault::{FaultPlan, MessageDelivery};
 use crate::model::spec::RunSpec;
-use crate::model::{Participants, Scenario, SimDuration};
+use crate::model::{Participants, SimDuration};
 use crate::sim::Simulator;
 use crate::trace::{OutcomeKind, Report};
 
@@ -72,12 +72,6 @@ impl Sample {
 
 /// Runs per chunk of work, independent of the number of threads.
 const CHUNK_RUNS: u64 = 4_096;
-
-/// Simulates `runs` random fault plans. The same seed gives the same sample on any number of threads. Setting
-/// `stop` returns a smaller sample, which is not reproducible.
-pub fn sample(scenario: &Scenario, chances: &Chances, runs: u64, seed: u32, stop: &AtomicBool) -> Sample {
-    sample_spec(&RunSpec::from_scenario(scenario.clone()), chances, runs, seed, stop)
-}
 
 pub(super) fn sample_spec(spec: &RunSpec, chances: &Chances, runs: u64, seed: u32, stop: &AtomicBool) -> Sample {
     // Let each run last until even the slowest message can arrive.

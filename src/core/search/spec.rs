@@ -12,7 +12,7 @@ use super::map::Map;
 use super::odds::Odds;
 use super::safety::ExtraRuns;
 use super::sample::Sample;
-use super::{coverage, explore, odds, sample};
+use super::{explore, odds, sample};
 use crate::model::spec::RunSpec;
 use crate::sim::TooManyEvents;
 
@@ -35,11 +35,6 @@ impl RunSpec {
     /// Whether the search is small enough to run without `--force`.
     pub fn is_affordable(&self, bounds: &Bounds) -> bool {
         explore::is_spec_affordable(self, bounds)
-    }
-
-    /// What `explore` leaves out, as a list such as "more faults, other crashes, reworded retries".
-    pub fn describe_untested(&self, bounds: &Bounds) -> String {
-        coverage::describe_untested(self, bounds, &ExtraRuns::of_spec(self, bounds))
     }
 
     /// The probability of each outcome. Combinations of faults that are less likely than `min_probability` are

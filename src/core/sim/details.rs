@@ -4,15 +4,7 @@ pub(crate) mod topics;
 
 use crate::model::Contract;
 use crate::sim::{KeyReuse, key_reuse_under};
-use crate::trace::{Response, Trace};
-
-/// A heading and its text. An empty heading continues the previous paragraph.
-pub type Paragraph = (&'static str, String);
-
-/// Describes a run. Without `reveals_ending`, omits the fault, the outcome and any warning that would reveal them.
-pub fn of(trace: &Trace, reveals_ending: bool) -> Vec<Paragraph> {
-    topics::by_topic(trace, reveals_ending).into_iter().map(|(topic, text)| (topic.heading(), text)).collect()
-}
+use crate::trace::Response;
 
 /// Two sentences about the vendor's documentation of a contract: where it was retrieved, and what it leaves open.
 /// Each is `None` if there is nothing to say.

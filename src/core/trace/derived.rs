@@ -2,7 +2,7 @@
 
 use super::timeline::{self, Timeline};
 use super::world::Charge;
-use super::{Action, ActionSubject, Belief, Event, Expiry, IdlePeriods, LedgerStatus, MessageId, Trace};
+use super::{Action, ActionSubject, Event, Expiry, IdlePeriods, MessageId, Trace};
 use crate::model::{AgentId, Time};
 
 impl Trace {
@@ -24,25 +24,9 @@ impl Trace {
         timeline::up_to(&self.timeline().agent_actions[agent.index()], until, |action| action.at)
     }
 
-    /// Whether any request of an agent carries a key.
-    pub fn has_keys(&self, agent: AgentId) -> bool {
-        self.timeline().keyed_attempt_count(agent, self.end()) > 0
-    }
-
     /// The service's actions up to and including `until`.
     pub fn service_actions(&self, until: Time) -> &[Action] {
         timeline::up_to(&self.timeline().service_actions, until, |action| action.at)
-    }
-
-    /// Each change of an agent's belief up to `until`, as `(since, (belief, is_wrong))`. A *belief* is what the agent
-    /// can conclude from what it has seen, such as `Unknown` after a timeout.
-    pub fn beliefs(&self, agent: AgentId, until: Time) -> &[(Time, (Belief, bool))] {
-        timeline::up_to(&self.timeline().beliefs[agent.index()], until, |(since, _)| *since)
-    }
-
-    /// Each change of the ledger's status up to `until`.
-    pub fn ledger_statuses(&self, until: Time) -> &[(Time, LedgerStatus)] {
-        timeline::up_to(&self.timeline().ledger_statuses, until, |(since, _)| *since)
     }
 
     /// The keys and locks that expire up to `until` or the end of the run, whichever is earlier.

@@ -65,10 +65,6 @@ impl TraceLog {
     pub(super) fn message_count_before(&self, at: Time) -> usize {
         self.sent_event_indices.partition_point(|index| self.events[*index as usize].at < at)
     }
-
-    pub(super) fn message_count_at_or_before(&self, at: Time) -> usize {
-        self.sent_event_indices.partition_point(|index| self.events[*index as usize].at <= at)
-    }
 }
 
 thread_local! {

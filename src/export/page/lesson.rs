@@ -140,7 +140,7 @@ fn section(app: &mut App, recording: &mut Recording) -> Element {
     let clip = if has_stage { Some(clips.record(app, film)) } else { None };
 
     let state = app.lesson_state();
-    let (number, _) = state.progress();
+    let (number, _) = state.page_number_and_count();
     let id = if state.is_advanced() { format!("advanced-{number}") } else { number.to_string() };
     let mut section = element("section")
         .attribute("id", &id)

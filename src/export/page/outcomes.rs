@@ -112,13 +112,21 @@ fn with_outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
 mod tests {
     use retryscope_core::model::Scenario;
 
+    use retryscope_core::internal::spec::RunSpec;
+
     use super::*;
 
     #[test]
     fn a_cell_without_a_charge_has_the_plural_noun() {
         let scenario = Scenario::from_json(r#"{ "strategy": "escalate-at-once", "fault": "lost-request" }"#).unwrap();
 
-        let html = table(&Grid::new(scenario), ShowReports::Always, |_| false, |_| None).to_string();
+        let html = table(
+            &Grid::with_unchanged_presets(&RunSpec::from_scenario(scenario)),
+            ShowReports::Always,
+            |_| false,
+            |_| None,
+        )
+        .to_string();
 
         assert!(html.contains("0 </b><span>charges </span>"), "{html}");
     }

@@ -58,7 +58,7 @@ pub(super) fn paragraph(app: &App) -> Option<Element> {
 
 /// Whether a request has been copied by the time on the app's clock.
 fn has_copied_request(app: &App) -> bool {
-    let mut sent_so_far = app.trace().messages().filter(|message| message.sent_at <= app.at());
+    let mut sent_so_far = app.trace().messages().filter(|message| message.sent_at <= app.clock_time());
     sent_so_far.any(|message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. }))
 }
 
@@ -68,7 +68,7 @@ fn model_calls(app: &App) -> Vec<String> {
     if scripted_calls.is_empty() {
         return reworded_arguments(app);
     }
-    let attempts_so_far = Snapshot::at(app.trace(), app.at()).attempts().len();
+    let attempts_so_far = Snapshot::at(app.trace(), app.clock_time()).attempts().len();
     scripted_calls.iter().take(attempts_so_far).map(ToString::to_string).collect()
 }
 
@@ -80,7 +80,7 @@ fn reworded_arguments(app: &App) -> Vec<String> {
     };
 
     // The harness logs the step `Called` whenever the model calls the tool.
-    let steps_so_far = harness_steps::all(run).iter().take_while(|step| step.at <= app.at());
+    let steps_so_far = harness_steps::all(run).iter().take_while(|step| step.at <= app.clock_time());
     let mut values: Vec<_> = steps_so_far
         .filter_map(|step| match step.kind {
             StepKind::Called(args) => run.args(args).map().get(name),

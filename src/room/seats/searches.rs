@@ -161,6 +161,8 @@ mod tests {
     use retryscope_screen::internal::screens::challenges::state::Challenges;
     use retryscope_screen::internal::theme::Theme;
 
+    use retryscope_screen::internal::screens::challenges::audience::Standing;
+
     use super::*;
 
     /// A seat that has submitted a challenge three times. The queue has no threads, so the search waits.
@@ -174,7 +176,7 @@ mod tests {
             time_used: Duration::from_secs(used_secs),
             ..SearchAccount::default()
         }));
-        let mut seat = Seat::new(template, Theme::Dark, searches.spawner(&account));
+        let mut seat = Seat::resumed(template, &Standing::default(), Theme::Dark, searches.spawner(&account));
         // The first Enter opens the level, and each further one submits it.
         for key in ["Esc", level, "Enter", "Enter", "Enter", "Enter"] {
             seat.handle_input(&SeatInput::Key(key.to_owned()));

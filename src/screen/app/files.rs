@@ -2,7 +2,6 @@
 //! the files.
 
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::model::Scenario;
 
 use super::App;
 use super::place::{PlaceOrigin, PlaceView};
@@ -16,13 +15,7 @@ impl App {
         !self.is_on_lesson_page() && self.challenges().open.is_none()
     }
 
-    /// Replaces the scenario, keeping the clock and the open screen. An invalid scenario leaves the run unchanged. The
-    /// app's editor screen can undo the reload.
-    pub fn reload(&mut self, scenario: Result<Scenario, String>) {
-        self.reload_spec(scenario.map(RunSpec::from_scenario));
-    }
-
-    pub(crate) fn reload_spec(&mut self, spec: Result<RunSpec, String>) {
+    pub fn reload_spec(&mut self, spec: Result<RunSpec, String>) {
         let spec = match spec {
             Ok(spec) => spec,
             Err(error) => {

@@ -271,16 +271,6 @@ impl Grid {
 
 // Released methods that wrap the internal ones.
 impl Grid {
-    /// The standard grid for a scenario, whose cell is chosen. The presets keep their default settings.
-    pub fn new(own: Scenario) -> Self {
-        Self::with_unchanged_presets(&RunSpec::from_scenario(own))
-    }
-
-    /// The standard grid for an edited scenario.
-    pub fn edited(&self, edited: Scenario) -> Self {
-        self.around_edited_spec(&RunSpec::from_scenario(edited))
-    }
-
     /// The settings of a cell's run. A `Scenario` cannot hold every key and circumstance, so simulating it can give a
     /// different run. Use [`Self::run`] for the cell's trace.
     pub fn scenario(&self, cell: Cell) -> Scenario {

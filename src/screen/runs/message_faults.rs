@@ -143,12 +143,6 @@ impl WhatIf {
         self.runs.is_none()
     }
 
-    /// Selects the message's present alternative if `is_present`, and otherwise the first different one.
-    #[deprecated = "the program no longer uses it"]
-    pub fn choose_first(&mut self, is_present: bool) {
-        self.select_first_where(|alternative| alternative.is_present() == is_present);
-    }
-
     fn select_first_where(&mut self, is_wanted: impl Fn(&Alternative) -> bool) {
         self.alternative = self.alternatives.iter().flatten().position(is_wanted).unwrap_or(0);
     }

@@ -179,7 +179,7 @@ impl<T> Task<T> {
     }
 
     /// Whether the latest result covers all units of work, even if the worker has not ended yet.
-    pub(crate) const fn is_result_complete(&self) -> bool {
+    pub const fn is_result_complete(&self) -> bool {
         let (completed, total) = self.progress;
         completed == total
     }
@@ -309,13 +309,17 @@ mod tests {
 
     use super::*;
 
+    fn threads() -> Spawner {
+        Spawner::new(|job| _ = thread::spawn(|| job.run()))
+    }
+
     #[test]
     fn jobs_never_overlap_and_the_last_one_finishes() {
         let working = Arc::new(AtomicBool::new(false));
         let mut task = Task::default();
         for n in 0..200 {
             let working = Arc::clone(&working);
-            task.start(None, move |publisher| {
+            task.start_with(&threads(), None, move |publisher| {
                 assert!(!working.swap(true, Ordering::SeqCst), "two at once");
                 for _ in 0..50 {
                     thread::yield_now();
@@ -344,7 +348,7 @@ mod tests {
     fn dropping_a_task_cancels_it() {
         let (ended, end) = std::sync::mpsc::channel();
         let mut task = Task::default();
-        task.start(None, move |publisher| {
+        task.start_with(&threads(), None, move |publisher| {
             while publisher.publish((), (0, 1)) {
                 thread::yield_now();
             }

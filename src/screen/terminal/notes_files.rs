@@ -19,11 +19,11 @@ const BYTES_MAX: u64 = 1 << 20;
 
 /// The contents of a notes file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Publication {
-    pub(crate) notes: PresenterNotes,
+pub struct Publication {
+    pub notes: PresenterNotes,
     /// The page's place in the schedule. The notes view compares it with the timer, which keeps running between
     /// updates.
-    pub(crate) slot: Option<Slot>,
+    pub slot: Option<Slot>,
 }
 
 /// The directory shared by presenters and notes views.
@@ -116,12 +116,7 @@ impl Presenter {
         Ok(Self { folder, number, _lock: lock, published: None })
     }
 
-    /// Publishes the notes if they changed. The file is replaced atomically.
-    pub fn publish(&mut self, notes: PresenterNotes) -> io::Result<()> {
-        self.publish_with_slot(Publication { notes, slot: None })
-    }
-
-    pub(crate) fn publish_with_slot(&mut self, publication: Publication) -> io::Result<()> {
+    pub fn publish(&mut self, publication: Publication) -> io::Result<()> {
         if self.published.as_ref() == Some(&publication) {
             return Ok(());
         }
@@ -170,13 +165,13 @@ mod tests {
         let folder = folder("newest-presenter");
         assert_eq!(folder.latest_notes(), None, "nobody yet");
         let mut rehearsal = Presenter::register(folder.clone()).unwrap();
-        rehearsal.publish(notes("one")).unwrap();
-        rehearsal.publish(notes("two")).unwrap();
+        rehearsal.publish(Publication { notes: notes("one"), slot: None }).unwrap();
+        rehearsal.publish(Publication { notes: notes("two"), slot: None }).unwrap();
         assert_eq!(folder.latest_notes(), Some(notes("two")));
         let mut talk = Presenter::register(folder.clone()).unwrap();
         assert_eq!(folder.latest_notes(), Some(notes("two")), "the newest has said nothing yet");
-        talk.publish(notes("three")).unwrap();
-        rehearsal.publish(notes("four")).unwrap();
+        talk.publish(Publication { notes: notes("three"), slot: None }).unwrap();
+        rehearsal.publish(Publication { notes: notes("four"), slot: None }).unwrap();
         assert_eq!(folder.latest_notes(), Some(notes("three")));
         drop(talk);
         assert_eq!(folder.latest_notes(), Some(notes("four")));
@@ -191,7 +186,9 @@ mod tests {
         let folder = folder("timer");
         let mut presenter = Presenter::register(folder.clone()).unwrap();
         for (published, expected) in [(0, 0..1), (5, 605..665)] {
-            presenter.publish(PresenterNotes { talked_s: published, ..notes("note") }).unwrap();
+            presenter
+                .publish(Publication { notes: PresenterNotes { talked_s: published, ..notes("note") }, slot: None })
+                .unwrap();
             let file = File::options().write(true).open(folder.file(presenter.number, "json")).unwrap();
             file.set_modified(std::time::SystemTime::now() - std::time::Duration::from_secs(600)).unwrap();
             drop(file);
@@ -225,7 +222,7 @@ mod tests {
 
         let folder = folder("private");
         let mut presenter = Presenter::register(folder.clone()).unwrap();
-        presenter.publish(notes("secret")).unwrap();
+        presenter.publish(Publication { notes: notes("secret"), slot: None }).unwrap();
         assert_eq!(fs::metadata(&folder.0).unwrap().mode() & 0o777, 0o700);
         assert_eq!(fs::metadata(folder.file(presenter.number, "json")).unwrap().mode() & 0o777, 0o600);
         drop(presenter);

@@ -117,3 +117,25 @@ impl fmt::Display for RequestError {
 }
 
 impl std::error::Error for RequestError {}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::count::output::parse_count;
+
+    #[test]
+    fn a_count_is_a_number_or_the_length_of_a_list() {
+        let read = |pointer: &str, body: &str| {
+            let count = Count::new("GET /orders?all=1", pointer)?;
+            parse_count(body.as_bytes(), pointer).map_err(|error| count.describe(&RequestError::Output(error)))
+        };
+        assert_eq!((read("/data", r#"{"data": [1, 2]}"#), read("", "[1, 2, 3]")), (Ok(2), Ok(3)));
+        assert_eq!(read("/page/total", r#"{"page": {"total": 7}}"#), Ok(7));
+        let found = read("/total", r#"{"data": []}"#).expect_err("nothing is there");
+        assert_eq!(
+            found,
+            r#"GET /orders?all=1: found nothing at "/total", expected a list or a non-negative integer; select one with --pointer"#
+        );
+        assert!(read("", "<html>").is_err() && read("", "-1").is_err() && read("", "{}").is_err());
+    }
+}

@@ -113,14 +113,8 @@ impl Identity {
         self.is_declared_write
     }
 
-    /// Sets who is calling; see [`caller`](super::caller()).
-    #[deprecated = "the program no longer uses it"]
-    pub const fn with_caller(self, caller: Option<Fingerprint>) -> Self {
-        Self { caller, principal: caller, ..self }
-    }
-
     /// Sets the caller and the principal from a request's headers.
-    pub(crate) fn with_credentials(self, headers: &[(&str, &str)]) -> Self {
+    pub fn with_credentials(self, headers: &[(&str, &str)]) -> Self {
         Self { caller: caller(headers.iter().copied()), principal: principal(headers.iter().copied()), ..self }
     }
 

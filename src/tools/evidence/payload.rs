@@ -153,41 +153,6 @@ fn hash_value(value: &Value, hashers: &mut [DefaultHasher]) {
     }
 }
 
-/// How two payloads relate, idempotency keys aside.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Similarity {
-    Same,
-    /// Only volatile fields or free text differ.
-    Similar,
-    Different,
-}
-
-pub fn compare(first: &Value, second: &Value) -> Similarity {
-    let [first, second] = [first, second].map(fingerprints);
-    if first.exact == second.exact {
-        Similarity::Same
-    } else if first.essential == second.essential {
-        Similarity::Similar
-    } else {
-        Similarity::Different
-    }
-}
-
-/// The dotted paths at which two payloads differ, sorted. The empty path is the whole payload.
-pub fn changed_paths(first: &Value, second: &Value) -> Vec<String> {
-    let (Value::Object(left), Value::Object(right)) = (first, second) else {
-        return if first == second { Vec::new() } else { vec![String::new()] };
-    };
-    let mut paths = Vec::new();
-    for name in left.keys().chain(right.keys().filter(|name| !left.contains_key(*name))) {
-        for inner in changed_paths(&first[name], &second[name]) {
-            paths.push(if inner.is_empty() { name.clone() } else { format!("{name}.{inner}") });
-        }
-    }
-    paths.sort();
-    paths
-}
-
 /// The idempotency key in a payload, at any depth.
 pub fn find_key(payload: &Value) -> Option<String> {
     find_outermost(payload, |value| non_empty_field(value, fields::is_key)).map(unquoted_text)

@@ -206,9 +206,3 @@ fn parse_body(body: &[u8], is_json: bool) -> Option<Value> {
     let is_binary = text.contains(|letter: char| letter.is_control() && !letter.is_whitespace());
     (!is_broken_json && !is_binary).then(|| text.into())
 }
-
-/// Whether a body, or any item of a batch, reports an error, as GraphQL and JSON-RPC do under status 200.
-#[deprecated = "the program no longer uses it"]
-pub fn has_error(body: &Value) -> bool {
-    reader::classify(RawResponse::Http { status: 200, body: Some(body) }, CallInfo::default()).kind.is_error()
-}

@@ -22,25 +22,25 @@ use retryscope_io::http::{ApiError, BufferedResponse, set_header};
 /// The largest request body that the mock API reads.
 pub const BODY_BYTES_MAX: usize = 64 * 1024;
 
-pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
+pub(crate) type BoxError = Box<dyn std::error::Error + Send + Sync>;
 /// A request whose body is in memory.
-pub type BufferedRequest = Request<Bytes>;
+pub(crate) type BufferedRequest = Request<Bytes>;
 /// A response whose body may be streamed.
-pub type Reply = Response<ReplyBody>;
+pub(crate) type Reply = Response<ReplyBody>;
 pub(crate) type ReplyBody = UnsyncBoxBody<Bytes, BoxError>;
 
 /// The error with which a handler makes the server reset the connection.
-pub fn reset() -> io::Error {
+pub(crate) fn reset() -> io::Error {
     io::ErrorKind::ConnectionReset.into()
 }
 
-pub fn into_reply(response: BufferedResponse) -> Reply {
+pub(crate) fn into_reply(response: BufferedResponse) -> Reply {
     // Reading a body from memory cannot fail, so this only converts the error's type.
     response.map(|body| body.map_err(|never| match never {}).boxed_unsync())
 }
 
 /// Adds `Connection: close`, so that the rest of the request body need not be read.
-pub fn closing(mut response: BufferedResponse) -> BufferedResponse {
+pub(crate) fn closing(mut response: BufferedResponse) -> BufferedResponse {
     set_header(&mut response, "connection", "close");
     response
 }

@@ -29,12 +29,12 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 
 /// A TCP or TLS connection.
-pub trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
+pub(crate) trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum ClientError {
+pub(crate) enum ClientError {
     /// The `--ca-cert` file is unusable.
     CaFile(String),
     /// No connection was made, so the service has not seen the request.
@@ -49,7 +49,7 @@ pub enum ClientError {
 
 impl ClientError {
     /// Whether the service may have received the request.
-    pub const fn may_have_arrived(&self) -> bool {
+    pub(crate) const fn may_have_arrived(&self) -> bool {
         matches!(self, Self::NoResponse | Self::TooLarge(_))
     }
 }
@@ -69,7 +69,7 @@ impl fmt::Display for ClientError {
 impl std::error::Error for ClientError {}
 
 /// Parses an `http` or `https` URL with an optional path and query.
-pub fn parse_url(text: &str) -> Result<Uri, &'static str> {
+pub(crate) fn parse_url(text: &str) -> Result<Uri, &'static str> {
     const EXPECTED: &str = "expected a URL such as http://127.0.0.1:3000 or https://localhost/api, without a user name";
     let url: Uri = text.parse().map_err(|_| EXPECTED)?;
     let authority = url.authority().ok_or(EXPECTED)?;
@@ -85,7 +85,7 @@ pub fn parse_url(text: &str) -> Result<Uri, &'static str> {
 
 /// Connects to one origin.
 #[derive(Clone, Debug)]
-pub struct Client {
+pub(crate) struct Client {
     url: Uri,
     tls: Option<Arc<ClientConfig>>,
 }
@@ -96,7 +96,7 @@ type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 impl Client {
     /// A client for the scheme, host and port of `url`. HTTPS trusts the system's roots and the PEM file `ca_cert`.
-    pub fn new(url: &Uri, ca_cert: Option<&Path>) -> Result<Self, ClientError> {
+    pub(crate) fn new(url: &Uri, ca_cert: Option<&Path>) -> Result<Self, ClientError> {
         let trusted = match ca_cert {
             Some(path) => tls::read_certificates(path).map_err(|error| ClientError::CaFile(error.to_string()))?,
             None => Vec::new(),
@@ -109,18 +109,18 @@ impl Client {
         Ok(Self { url: url.clone(), tls })
     }
 
-    pub const fn url(&self) -> &Uri {
+    pub(crate) const fn url(&self) -> &Uri {
         &self.url
     }
 
     /// The value of the `Host` header.
-    pub fn host(&self) -> HeaderValue {
+    pub(crate) fn host(&self) -> HeaderValue {
         let authority = self.url.authority().map_or("", |authority| authority.as_str());
         HeaderValue::from_str(authority).expect("an authority is visible ASCII")
     }
 
     /// Opens a connection with `TCP_NODELAY`, and completes the TLS handshake if there is one.
-    pub async fn connect(&self) -> Result<Box<dyn Stream>, ClientError> {
+    pub(crate) async fn connect(&self) -> Result<Box<dyn Stream>, ClientError> {
         // A URL has an IPv6 address in brackets, as in `[::1]`.
         let host = self.url.host().unwrap_or_default().trim_matches(['[', ']']);
         let port = self.url.port_u16().unwrap_or(if self.tls.is_some() { 443 } else { 80 });
@@ -137,7 +137,7 @@ impl Client {
 
     /// Sends a request whose URI is a path and query, adding `Host` if it is absent. The caller sets the timeout;
     /// dropping the future closes the connection.
-    pub async fn send_on(
+    pub(crate) async fn send_on(
         &self,
         stream: impl Stream + 'static,
         mut request: Request<impl Body<Data: Send, Error: Into<BoxError>> + Send + 'static>,
@@ -153,7 +153,7 @@ impl Client {
 }
 
 /// Reads a response body as it was sent; [`encoding::decode`] decompresses it.
-pub async fn buffer(response: Response<Incoming>, bytes_max: usize) -> Result<Response<Bytes>, ClientError> {
+pub(crate) async fn buffer(response: Response<Incoming>, bytes_max: usize) -> Result<Response<Bytes>, ClientError> {
     let (head, body) = response.into_parts();
     match Limited::new(body, bytes_max).collect().await {
         Ok(body) => Ok(Response::from_parts(head, body.to_bytes())),
@@ -163,12 +163,12 @@ pub async fn buffer(response: Response<Incoming>, bytes_max: usize) -> Result<Re
 }
 
 /// The headers whose values are text, in the form that [`evidence`] takes.
-pub fn header_pairs(headers: &HeaderMap) -> impl Iterator<Item = (&str, &str)> {
+pub(crate) fn header_pairs(headers: &HeaderMap) -> impl Iterator<Item = (&str, &str)> {
     headers.iter().filter_map(|(name, value)| Some((name.as_str(), std::str::from_utf8(value.as_bytes()).ok()?)))
 }
 
 /// Decompresses a response, and classifies it as a success, a replay, a rejection and so on.
-pub fn classify(response: &Response<Bytes>) -> evidence::Response {
+pub(crate) fn classify(response: &Response<Bytes>) -> evidence::Response {
     let body = encoding::decode(response.headers(), response.body());
     evidence::Response::http(response.status().as_u16(), header_pairs(response.headers()), body.as_deref())
 }

@@ -23,7 +23,7 @@ pub(crate) enum DecodeError {
 
 /// Undoes `Content-Encoding`: gzip, deflate, br or zstd. `None` if the coding is unknown, or the body is corrupt or too
 /// large.
-pub fn decode(headers: &HeaderMap, body: &Bytes) -> Option<Bytes> {
+pub(crate) fn decode(headers: &HeaderMap, body: &Bytes) -> Option<Bytes> {
     try_decode(headers, body).ok()
 }
 

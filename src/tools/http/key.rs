@@ -5,18 +5,18 @@ use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 /// The header of draft-ietf-httpapi-idempotency-key-header.
-pub const KEY: HeaderName = HeaderName::from_static("idempotency-key");
+pub(crate) const KEY: HeaderName = HeaderName::from_static("idempotency-key");
 /// The longest key, as at Stripe.
-pub const KEY_BYTES_MAX: usize = 255;
+pub(crate) const KEY_BYTES_MAX: usize = 255;
 
 /// Shortens a key to [`KEY_BYTES_MAX`] characters (not bytes) before it is stored. An upstream may accept longer ones.
-pub fn truncate_key(key: &str) -> String {
+pub(crate) fn truncate_key(key: &str) -> String {
     key.chars().take(KEY_BYTES_MAX).collect()
 }
 
 /// Removes the idempotency key from a payload, and returns it. The key is the first field, at any depth, for whose name
 /// `names_key` returns true.
-pub fn take_key(payload: &mut Value, names_key: &impl Fn(&str) -> bool) -> Option<String> {
+pub(crate) fn take_key(payload: &mut Value, names_key: &impl Fn(&str) -> bool) -> Option<String> {
     match payload {
         Value::Array(items) => items.iter_mut().find_map(|item| take_key(item, names_key)),
         Value::Object(fields) => match fields.keys().find(|name| names_key(name)).cloned() {

@@ -13,7 +13,6 @@ use retryscope_core::trace::Trace;
 use super::analysis::Analysis;
 use super::error::ImportError;
 use super::file::{self, FileContents, ReadError};
-use super::format::LogFormat;
 use super::memory::MemoryUsage;
 use super::options::{Options, TrackedOptions};
 use super::source_file::SourceFile;
@@ -21,7 +20,7 @@ use super::source_file::SourceFile;
 /// Collects logs for one [`Analysis`].
 ///
 /// ```
-/// use retryscope_outside::import::{FindingKind, Importer, Options};
+/// use retryscope_tools::import::{FindingKind, Importer, Options};
 ///
 /// let log = r#"{"event":"sent","at":0,"call":"a"}
 ///              {"event":"timed-out","at":5000,"call":"a"}
@@ -30,7 +29,7 @@ use super::source_file::SourceFile;
 /// let mut importer = Importer::new(Options::default());
 /// importer.read("agent.jsonl", log.as_bytes())?;
 /// assert_eq!(importer.finish().findings[0].kind, FindingKind::PossibleDuplicate);
-/// # Ok::<(), retryscope_outside::import::ImportError>(())
+/// # Ok::<(), retryscope_tools::import::ImportError>(())
 /// ```
 #[derive(Debug, Default)]
 pub struct Importer {
@@ -81,14 +80,5 @@ impl Importer {
         let Self { options, files, contents, .. } = self;
         let builder = search::find_tasks(&files, contents, &options);
         builder.finish(files, &options.given)
-    }
-
-    /// The format of the first file, unless it is a transcript.
-    pub(super) fn first_format(&self) -> Option<LogFormat> {
-        let contents = self.contents.first()?;
-        if let Some(format) = contents.span_formats.first() {
-            return Some(*format);
-        }
-        (contents.events.len() > 0).then_some(LogFormat::EventLog)
     }
 }

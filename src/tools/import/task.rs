@@ -109,7 +109,7 @@ pub(super) struct Lookup {
 
 /// The result of a lookup.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Found {
+pub(super) enum Found {
     #[default]
     Unknown,
     Something,

@@ -10,10 +10,12 @@ use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use crate::evidence::secrets::Masker;
+pub use crate::http::BODY_BYTES_MAX;
 pub use crate::http::certificate::certificate_pem;
 use crate::lab::Lab;
 pub use crate::lab::config::contract::{KEYED_ANY_BODY, keyed_any_body};
 use crate::lab::engine::Engine;
+pub use crate::lab::mock::mcp::server::HANDSHAKE_VERSIONS;
 use crate::lab::options::{MatchOption, Options};
 use crate::lab::summary::RunSummary;
 

@@ -6,7 +6,7 @@ pub(super) mod api;
 mod identity;
 mod json_api;
 pub(super) mod key;
-pub(super) mod mcp;
+pub(crate) mod mcp;
 mod stripe;
 
 use std::io;

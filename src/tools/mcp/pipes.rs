@@ -23,7 +23,7 @@ pub(crate) type Line = Result<String, Value>;
 
 /// A pair of pipes to a peer. Pipe I/O blocks, so each direction has a thread.
 #[derive(Debug)]
-pub struct Pipes {
+pub(crate) struct Pipes {
     pub(crate) incoming: Receiver<Line>,
     pub(crate) outgoing: Sender<String>,
 }
@@ -31,7 +31,7 @@ pub struct Pipes {
 impl Pipes {
     /// Accepts lines of at most `bytes_max` bytes. Also returns the writer thread, which ends when all senders are
     /// dropped and the queue is flushed, or when the peer closes its end.
-    pub fn open(
+    pub(crate) fn open(
         input: impl Read + Send + 'static,
         mut output: impl Write + Send + 'static,
         bytes_max: usize,

@@ -1,6 +1,6 @@
 //! The challenge files of earlier releases keep their rules and their solutions.
 
-pub(crate) mod library;
+pub(crate) mod grading;
 mod screen;
 
 use std::collections::BTreeSet;
@@ -13,8 +13,8 @@ use serde_json::{Value, json};
 
 use crate::compat::{self, FIRST_WITH_RULES, fixtures};
 use crate::core::challenges::{Mark, assert_grade, best_solutions, read};
-use crate::support::folders;
 use crate::support::text::{assert_contains, assert_ends_with, assert_lacks};
+use crate::support::{folders, repository};
 
 /// The challenges that a release had built in, in their order.
 fn challenges_of(release: &str) -> Vec<ChallengeSpec> {
@@ -38,7 +38,10 @@ fn submit_unchanged(challenge: &ChallengeSpec) -> Grade {
 
 #[test]
 fn an_earlier_file_keeps_the_rules_that_were_in_the_program() {
-    let built_in: Vec<_> = Challenge::built_in().into_iter().map(ChallengeSpec::from_challenge).collect();
+    let built_in: Vec<_> = folders::entries(repository("src/core/assets/earlier-challenges"))
+        .iter()
+        .map(|path| ChallengeSpec::from_challenge(Challenge::from_json(&fs::read_to_string(path).unwrap()).unwrap()))
+        .collect();
 
     assert_eq!(challenges_of("fcd44bd1"), built_in);
 }

@@ -3,33 +3,61 @@
 use std::sync::LazyLock;
 
 use rayon::prelude::*;
-use retryscope::advise::prevent::Prevention;
-use retryscope::advise::{self, Remedy, advise, checklist, default_scenario, questions};
+use retryscope::advise::{self, Advice, Question, Remedy, default_scenario};
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::{InProgress, Retention};
 use retryscope::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, SuccessCache, Verify};
 use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy, gallery};
-use retryscope::report;
 use retryscope::search::fix::{Fix, NEVER, is_unsafe};
-use retryscope::search::{Bounds, Exploration, Forbid};
+use retryscope::search::{Bounds, Forbid};
 use retryscope::sim::simulate;
 use retryscope::trace::{OutcomeKind, Payload};
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::keys::{Action, Direction};
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::picture::Picture;
-use retryscope::tui::theme::Appearance;
-use retryscope_core::internal::advise::SpecAdvice;
+use retryscope_core::internal::advise::{SpecAdvice, all_questions};
 use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::internal::report::{ReportLength, advice_report};
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::keys::{Action, Direction};
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::internal::widgets::picture::Picture;
+use retryscope_screen::internal::{advice_to_save, perform};
 use serde_json::json;
 
 use crate::support::{self, effort};
 
-const SAVE_AND_RESEND: &str = "Pin the key: save it and the first arguments, and resend those";
+fn advise(scenario: &Scenario) -> SpecAdvice {
+    SpecAdvice::advise(&RunSpec::from_scenario(scenario.clone()), &NEVER)
+}
 
-fn recommended_spec(advice: &advise::Advice) -> RunSpec {
-    SpecAdvice::from(advice).recommended_spec()
+fn judge(scenario: &Scenario) -> SpecAdvice {
+    SpecAdvice::judge(&RunSpec::from_scenario(scenario.clone()), &NEVER)
+}
+
+/// Advice whose results were not searched for this scenario.
+fn with_results(results: Advice) -> SpecAdvice {
+    SpecAdvice::new(RunSpec::from_scenario(results.scenario.clone()), results)
+}
+
+fn is_safe_when_judged_again(advice: &SpecAdvice) -> bool {
+    SpecAdvice::judge(&advice.recommended_spec(), &NEVER).results().is_safe()
+}
+
+fn verdict(advice: &SpecAdvice) -> String {
+    advice.verdict_lines().join(" ")
+}
+
+fn fix_summary(advice: &SpecAdvice) -> String {
+    advice.ticket().fix_lines("").join(" ")
+}
+
+/// The questions without the answer `pinned`, which a `Scenario` cannot hold.
+fn questions() -> Vec<Question> {
+    let mut questions = all_questions();
+    for question in &mut questions {
+        question.answers.retain(|answer| answer.id.as_str() != "pinned");
+    }
+    questions
 }
 
 /// In a quick run, the client makes two attempts, which leaves the search far fewer orders of events to try.
@@ -53,8 +81,8 @@ fn answered(scenario: &Scenario, question: &str, answer: &str) -> Scenario {
 }
 
 /// The index of the first item of the checklist that has these words.
-fn position(advice: &advise::Advice, words: &str) -> Option<usize> {
-    checklist::of(advice).iter().position(|item| item.contains(words))
+fn position(advice: &SpecAdvice, words: &str) -> Option<usize> {
+    advice.ticket().checklist().iter().position(|item| item.contains(words))
 }
 
 #[test]
@@ -84,10 +112,10 @@ fn a_preset_contract_keeps_its_name_until_an_answer_changes_it() {
     assert_eq!((other.contract.name.as_str(), other.contract.source.is_none()), ("your-service", true));
     // Changing an answer and changing it back restores the name.
     let mut app = App::new(&stripe, LessonState::built_in(), Appearance::default()).expect("a short run");
-    app.update(Some(Action::Advise));
-    let named = |app: &App| app.advising().expect("open").scenario().contract == stripe.contract;
+    perform(&mut app, Action::Advise);
+    let named = |app: &App| app.advice_state().expect("open").scenario().contract == stripe.contract;
     for (key, is_named) in [(Direction::Down, true), (Direction::Right, false), (Direction::Left, true)] {
-        app.update(Some(Action::Move(key)));
+        perform(&mut app, Action::Move(key));
         assert_eq!(named(&app), is_named, "{key:?}");
     }
     // 7 days is not among the choices.
@@ -97,10 +125,9 @@ fn a_preset_contract_keeps_its_name_until_an_answer_changes_it() {
 
 #[test]
 fn the_verdict_and_the_fix_agree_with_a_deeper_exhaustive_search() {
-    let explored = |scenario: &Scenario| {
+    let explored = |spec: &RunSpec| {
         let bounds = Bounds { calls: 3, faults: 3, ..Bounds::default() };
-        Exploration::new(scenario, bounds, [&Forbid::USUAL[..], &[Forbid::Kind(OutcomeKind::FalseFailure)]].concat())
-            .finish()
+        spec.exploration(bounds, [&Forbid::USUAL[..], &[Forbid::Kind(OutcomeKind::FalseFailure)]].concat()).finish()
     };
     let cases = [
         ("keyed", &[("client-key", "none")][..]),
@@ -112,25 +139,28 @@ fn the_verdict_and_the_fix_agree_with_a_deeper_exhaustive_search() {
     for (contract, answers) in effort::sampled(cases, 5) {
         let scenario = default_scenario(Contract::preset(contract).expect("a preset"));
         let scenario = answers.iter().fold(scenario, |scenario, (ask, text)| answered(&scenario, ask, text));
-        let advice = advise(&scenario, &NEVER);
-        let found = explored(&scenario);
-        assert_eq!(advice.is_safe(), found.forbidden == 0, "{contract} {answers:?}");
+        let advice = advise(&scenario);
+        let found = explored(advice.spec());
+        assert_eq!(advice.results().is_safe(), found.forbidden == 0, "{contract} {answers:?}");
         if let Some(wrong) = advice.counterexample() {
-            let run = retryscope::sim::simulate(&wrong).expect("a short run");
+            let run = wrong.simulate().expect("a short run");
             assert!(!run.worst().is_honest());
-            assert_eq!(Some(wrong.fault.plan.len()), found.smallest.map(|smallest| smallest.plan.len()));
+            assert_eq!(Some(wrong.settings().fault.plan.len()), found.smallest.map(|smallest| smallest.plan.len()));
         }
-        match &advice.mend {
+        match &advice.results().mend {
             Remedy::Policy(_) => {
-                let found = explored(&advice.recommended());
-                assert_eq!(found.forbidden, 0, "{}", advice.fix_summary());
+                let found = explored(&advice.recommended_spec());
+                assert_eq!(found.forbidden, 0, "{}", fix_summary(&advice));
             }
             Remedy::Answers { scenario, mend: fix, .. } => {
-                let found = explored(&Scenario { strategy: fix.strategy.clone(), ..(**scenario).clone() });
-                assert_eq!(found.forbidden, 0, "{}", advice.fix_summary());
+                let found = explored(&RunSpec::from_scenario(Scenario {
+                    strategy: fix.strategy.clone(),
+                    ..(**scenario).clone()
+                }));
+                assert_eq!(found.forbidden, 0, "{}", fix_summary(&advice));
             }
-            Remedy::Unneeded => assert!(advice.is_safe()),
-            Remedy::None => panic!("{contract} {answers:?}: {}", advice.fix_summary()),
+            Remedy::Unneeded => assert!(advice.results().is_safe()),
+            Remedy::None => panic!("{contract} {answers:?}: {}", fix_summary(&advice)),
         }
     }
 }
@@ -143,113 +173,51 @@ fn sdk_retries_do_not_hide_an_unsafe_client() {
     for (waits, key, is_safe) in effort::sampled(cases, 3) {
         let scenario = default_scenario(Contract::preset("keyed").expect("a preset"));
         let scenario = answered(&scenario, "tries", "three-asks");
-        let advice = advise(&answered(&answered(&scenario, "client-key", key), "waits", waits), &NEVER);
-        assert_eq!(advice.is_safe(), is_safe, "{waits} {key}: {}", advice.verdict());
-        let Remedy::Policy(Fix { strategy, .. }) = &advice.mend else { continue };
-        assert_eq!(strategy.key, KeyPolicy::PerIntent, "{waits}: {}", advice.fix_summary());
+        let advice = advise(&answered(&answered(&scenario, "client-key", key), "waits", waits));
+        assert_eq!(advice.results().is_safe(), is_safe, "{waits} {key}: {}", verdict(&advice));
+        let Remedy::Policy(Fix { strategy, .. }) = &advice.results().mend else { continue };
+        assert_eq!(strategy.key, KeyPolicy::PerIntent, "{waits}: {}", fix_summary(&advice));
         let bounds = Bounds { faults: if effort::is_thorough() { 3 } else { 2 }, ..Bounds::default() };
-        let found = Exploration::new(&advice.recommended(), bounds, Forbid::USUAL.to_vec()).finish();
-        assert_eq!(found.forbidden, 0, "the deeper search disagrees: {}", advice.fix_summary());
+        let found = advice.recommended_spec().exploration(bounds, Forbid::USUAL.to_vec()).finish();
+        assert_eq!(found.forbidden, 0, "the deeper search disagrees: {}", fix_summary(&advice));
     }
 }
 
 #[test]
-fn the_fix_is_the_smallest_change_and_avoids_look_alike_lookups() {
-    for (verify, changed) in [("none", 1), ("look-alike", 2)] {
+fn the_fix_keeps_the_attempts_and_avoids_look_alike_lookups() {
+    for verify in ["none", "look-alike"] {
         let file = serde_json::json!({
             "strategy": { "name": "mine", "key": "per-attempt", "verify": verify, "maxAttempts": 4, "timeout": "10s",
                 "backoff": "1s", "onRefused": "fail", "onExhausted": "escalate" },
             "fault": "none", "contract": "stripe-v1",
         });
-        let advice = advise(&Scenario::from_json(&file.to_string()).expect("a scenario"), &NEVER);
-        let Remedy::Policy(fix) = &advice.mend else { panic!("{}", advice.fix_summary()) };
-        let changes = advise::changes(&advice.scenario, fix);
-        assert_eq!(changes.len(), changed, "{changes:?}");
-        assert!(changes[0].starts_with(SAVE_AND_RESEND), "{changes:?}");
+        let advice = advise(&Scenario::from_json(&file.to_string()).expect("a scenario"));
+        let Remedy::Policy(fix) = &advice.results().mend else { panic!("{}", fix_summary(&advice)) };
+        let steps = advice.ticket().checklist();
+        assert!(steps[0].starts_with("1. Before sending"), "{steps:?}");
         assert_eq!((fix.strategy.verify, fix.strategy.max_attempts.get()), (Verify::None, 4));
     }
 }
 
-/// The prevention for a run with a bad outcome.
-#[expect(deprecated, reason = "a released function")]
-fn prevented(run: &Scenario) -> Option<Prevention> {
-    assert!(!simulate(run).expect("a short run").worst().is_honest(), "{}", run.name);
-    advise::prevent::prevent(run, &NEVER)
-}
-
 #[test]
-fn the_pinned_key_alone_prevents_all_seven_duplicates() {
+fn the_recommended_client_prevents_all_seven_duplicates() {
     let is_duplicate = |run: &Scenario| simulate(run).expect("a short run").worst() == OutcomeKind::QuietDuplicate;
     let all: Vec<Scenario> = Scenario::presets().filter(is_duplicate).collect();
     assert_eq!(all.len(), 7);
-    for run in effort::sampled(all, 3) {
-        let Prevention { changes, run: fixed, swept } = prevented(&run).expect("the key");
-        let strategy = Strategy { key: KeyPolicy::PerIntent, ..run.strategy.clone() };
-        let same = Strategy { name: fixed.scenario().strategy.name.clone(), ..strategy };
-        assert_eq!((&fixed.scenario().strategy, fixed.worst()), (&same, OutcomeKind::Right));
-        assert!(changes.len() == 1 && changes[0].starts_with(SAVE_AND_RESEND), "{changes:?}");
-        assert!(swept.is_right());
-    }
-}
+    for run in effort::sampled(all, 7) {
+        let fixed = advise(&run).recommended_spec().with_fault(run.fault.clone());
 
-/// Covers more faults than the bounds allow, a racy service, and a run too long to search.
-#[test]
-fn a_prevention_fixes_the_given_run() {
-    let lost = |calls: u32| (1..=calls).map(|call| json!({"call": call, "response": "lose"})).collect::<Vec<_>>();
-    let strategy = |key: &str, attempts: u32| json!({"key": key, "maxAttempts": attempts, "timeout": "10s"});
-    let beneath = json!({"retries": 100, "timeout": "5s", "backoff": "1s", "repeatsKey": false});
-    let endless = json!({"key": "none", "maxAttempts": 1000, "transport": beneath});
-    let key = SAVE_AND_RESEND;
-    for (run, change, summary) in effort::sampled(
-        [
-            (json!({"strategy": strategy("none", 6), "fault": lost(5)}), key, "1 charge. No duplicates in"),
-            (
-                json!({"strategy": strategy("none", 3), "fault": lost(2), "contract": {"inProgress": "both-run"}}),
-                "Ask the service owner to claim the key",
-                "1 charge. That is safe in all",
-            ),
-            (json!({"strategy": endless, "fault": "lost-ack"}), key, "1 charge. Other faults were not tried"),
-        ],
-        2,
-    ) {
-        let run = Scenario::from_json(&run.to_string()).expect("a scenario");
-        let found = prevented(&run).expect("a change");
-        assert!(
-            found.changes[0].starts_with(change) && found.summary().contains(summary),
-            "{:?} {}",
-            found.changes,
-            found.summary()
-        );
-        assert!(found.run.scenario().fault == run.fault && found.run.worst().is_honest());
+        assert_eq!(fixed.simulate().expect("a short run").worst(), OutcomeKind::Right, "{}", run.name);
     }
-}
-
-#[test]
-#[ignore = "slow: searches the faults of up to three agents"]
-fn a_prevention_names_the_agents_that_change() {
-    let task = |id: &str| json!({"id": id, "tool": "t", "args": {}});
-    let fault = json!([{"call": 2, "response": "lose"}, {"call": 3, "response": "lose"}]);
-    for (first, changes) in [("pinned-intent-key", 1), ("naive-retry", 3)] {
-        let others = ["b", "c"].map(|id| json!({"strategy": "naive-retry", "task": task(id)}));
-        let run = json!({"strategy": first, "fault": fault, "others": others});
-        let found = prevented(&Scenario::from_json(&run.to_string()).expect("a scenario")).expect("a change");
-        assert_eq!(found.changes[0], "Give every agent the first agent's retry policy");
-        assert_eq!((found.changes.len(), found.run.worst()), (changes, OutcomeKind::Right), "{:?}", found.changes);
-        assert!(found.summary().contains("1 / 1 / 1 charges. "), "{}", found.summary());
-    }
-    let other = json!({"strategy": "pinned-intent-key", "task": task("b")});
-    let run = json!({"strategy": "naive-retry", "fault": "lost-ack", "others": [other]});
-    let found = prevented(&Scenario::from_json(&run.to_string()).expect("a scenario")).expect("a change");
-    assert!(found.changes[0].starts_with(&format!("agent 1: {SAVE_AND_RESEND}")), "{:?}", found.changes);
 }
 
 #[test]
 fn a_policy_that_is_always_refused_is_not_safe() {
     let scenario = default_scenario(Contract::preset("keyed").expect("a preset"));
     let scenario = answered(&answered(&scenario, "keys", "required"), "client-key", "none");
-    let advice = advise(&scenario, &NEVER);
-    assert!(!advice.is_safe() && advice.now.never_works.is_some(), "{}", advice.verdict());
-    let Remedy::Policy(fix) = &advice.mend else { panic!("{}", advice.fix_summary()) };
+    let advice = advise(&scenario);
+    assert!(!advice.results().is_safe() && advice.results().now.never_works.is_some(), "{}", verdict(&advice));
+    let Remedy::Policy(fix) = &advice.results().mend else { panic!("{}", fix_summary(&advice)) };
     assert_eq!(fix.strategy.key, KeyPolicy::PerIntent);
     // Nor is it the least harmful policy.
     let both =
@@ -257,13 +225,18 @@ fn a_policy_that_is_always_refused_is_not_safe() {
     let summary = |answers: &[(&str, &str)]| {
         let scenario =
             answers.iter().fold(default_scenario(Contract::default()), |of, (ask, answer)| answered(&of, ask, answer));
-        self::advise(&narrowed(scenario), &NEVER)
+        advise(&narrowed(scenario))
     };
     let advice = summary(&both);
-    assert!(!advice.is_recommendation_safe());
-    assert_ne!(simulate(&advice.recommended()).expect("a short run").tally().charges, 0, "{}", advice.fix_summary());
+    assert!(!advice.results().is_recommendation_safe());
+    assert_ne!(
+        advice.recommended_spec().simulate().expect("a short run").tally().charges,
+        0,
+        "{}",
+        fix_summary(&advice)
+    );
     // The output names what the CI check leaves out.
-    let text = report::advise::text(&summary(&[("keys", "no"), ("above", "restart")]), "mine.json");
+    let text = advice_report::text(&summary(&[("keys", "no"), ("above", "restart")]), "mine.json", ReportLength::Full);
     assert!(text.contains("The search leaves out copied requests"), "{text}");
 }
 
@@ -275,9 +248,9 @@ fn a_policy_that_depends_on_jitter_is_not_reported_as_never_working() {
         format!(r#"{{"key": "per-intent", "maxAttempts": 1, "onExhausted": "escalate", "transport": {transport}}}"#);
     let contract = r#"{"processing": "5s", "inProgress": "wait"}"#;
     let text = format!(r#"{{"strategy": {strategy}, "fault": "none", "contract": {contract}}}"#);
-    let judged = advise::judge(&Scenario::from_json(&text).expect("a scenario"), &NEVER);
-    assert!(judged.is_safe() && judged.now.escalations > 0, "{}", judged.verdict());
-    assert!(judged.verdict().contains("Not tested: more faults, other crashes"), "{}", judged.verdict());
+    let judged = judge(&Scenario::from_json(&text).expect("a scenario"));
+    assert!(judged.results().is_safe() && judged.results().now.escalations > 0, "{}", verdict(&judged));
+    assert!(verdict(&judged).contains("Not tested: more faults, other crashes"), "{}", verdict(&judged));
 }
 
 #[test]
@@ -285,9 +258,9 @@ fn a_policy_that_depends_on_jitter_is_not_reported_as_never_working() {
 fn lookup_by_key_is_only_recommended_if_the_service_supports_it() {
     for contract in effort::sampled(Contract::all(), 5) {
         let by_key = contract.reads.by_key;
-        let advice = advise(&default_scenario(contract), &NEVER);
-        let fixed = advice.recommended();
-        assert!(by_key || fixed.strategy.verify != Verify::ByKey, "{}: {}", fixed.contract.name, advice.fix_summary());
+        let advice = advise(&default_scenario(contract));
+        let fixed = advice.recommended_scenario();
+        assert!(by_key || fixed.strategy.verify != Verify::ByKey, "{}: {}", fixed.contract.name, fix_summary(&advice));
     }
 }
 
@@ -298,23 +271,26 @@ fn a_service_side_fix_comes_with_the_recipe_for_today() {
         ("qonto", "keep keys for at least 2 hours", "1725s"),
     ] {
         let contract = Contract::preset(contract).expect("a preset");
-        let advice = advise(&answered(&default_scenario(contract.clone()), "client-key", "per-attempt"), &NEVER);
-        let summary = advice.fix_summary();
-        let Remedy::Answers { answers, scenario, mend: fix } = &advice.mend else { panic!("{summary}") };
+        let advice = advise(&answered(&default_scenario(contract.clone()), "client-key", "per-attempt"));
+        let summary = fix_summary(&advice);
+        let Remedy::Answers { answers, scenario, mend: fix } = &advice.results().mend else { panic!("{summary}") };
         assert!(answers.len() == 1 && answers[0].is_of_service() && position(&advice, request) > Some(0), "{summary}");
         assert!(advise::is_same_service(
-            &answers[0].apply(&advice.scenario).expect("valid").contract,
+            &answers[0].apply(&advice.results().scenario).expect("valid").contract,
             &scenario.contract
         ));
-        assert!(advise::judge(&Scenario { strategy: fix.strategy.clone(), ..(**scenario).clone() }, &NEVER).is_safe());
+        assert!(judge(&Scenario { strategy: fix.strategy.clone(), ..(**scenario).clone() }).results().is_safe());
 
         // Today's scenario keeps the service unchanged.
-        let today = recommended_spec(&advice);
+        let today = advice.recommended_spec();
         assert_eq!(today.key_source().pin_options().map(|pin| pin.key_lifetime), lifetime.parse().ok());
-        assert!(today.settings().contract == contract && !advice.is_recommendation_safe());
-        assert!(advice.meanwhile.as_ref().is_some_and(|today| today.swept.wrongs < advice.now.wrongs), "{summary}");
+        assert!(today.settings().contract == contract && !advice.results().is_recommendation_safe());
+        assert!(
+            advice.results().meanwhile.as_ref().is_some_and(|today| today.swept.wrongs < advice.results().now.wrongs),
+            "{summary}"
+        );
         assert_eq!(
-            advice.counterexample().expect("a run").fault.plan,
+            advice.counterexample().expect("a run").settings().fault.plan,
             Fault::preset("lost-ack").expect("a preset").plan
         );
     }
@@ -324,28 +300,28 @@ fn a_service_side_fix_comes_with_the_recipe_for_today() {
 fn a_client_that_times_out_too_soon_gets_a_longer_timeout() {
     let mut scenario = default_scenario(Contract::preset("stripe-v1").expect("a preset"));
     scenario.contract.processing = SimDuration::secs(100);
-    let advice = advise(&narrowed(scenario), &NEVER);
-    assert!(position(&advice, "Raise the timeout to 3 minutes 20 seconds").is_some(), "{}", advice.fix_summary());
-    assert!(advice.is_recommendation_safe() && advise::judge(&advice.recommended(), &NEVER).is_safe());
-    assert!(advice.meanwhile.is_none(), "a client-side fix exists");
+    let advice = advise(&narrowed(scenario));
+    assert!(position(&advice, "Raise the timeout to 3 minutes 20 seconds").is_some(), "{}", fix_summary(&advice));
+    assert!(advice.results().is_recommendation_safe() && is_safe_when_judged_again(&advice));
+    assert!(advice.results().meanwhile.is_none(), "a client-side fix exists");
 }
 
 #[test]
 fn races_restarts_and_sdk_retries_are_taken_into_account() {
     let advice = |answers: &[(&str, &str)]| {
         let scenario = default_scenario(Contract::preset("keyed").expect("a preset"));
-        advise(&narrowed(answers.iter().fold(scenario, |scenario, (ask, text)| answered(&scenario, ask, text))), &NEVER)
+        advise(&narrowed(answers.iter().fold(scenario, |scenario, (ask, text)| answered(&scenario, ask, text))))
     };
     let racing = advice(&[("running", "both"), ("client-key", "per-intent")]);
-    assert!(!racing.is_safe(), "{}", racing.verdict());
+    assert!(!racing.results().is_safe(), "{}", verdict(&racing));
     let keyed = [("repeat", "conflict"), ("client-key", "per-intent")];
     let restarted = advice(&[&keyed[..], &[("lookup", "no"), ("above", "restart"), ("tries", "three-asks")]].concat());
     assert_ne!(
-        advise::judge(&restarted.recommended(), &NEVER).now.never_works,
+        SpecAdvice::judge(&restarted.recommended_spec(), &NEVER).results().now.never_works,
         Some(retryscope::trace::OutcomeKind::FalseFailure)
     );
     let resent = advice(&[&keyed[..], &[("waits", "sdk-no-key"), ("lookup", "no"), ("tries", "once-asks")]].concat());
-    let summary = resent.fix_summary();
+    let summary = fix_summary(&resent);
     assert!(summary.contains("Turn off the SDK's retries"), "{summary}");
 }
 
@@ -356,15 +332,15 @@ fn a_recommendation_works_without_faults_and_adds_no_restarts() {
     for (contract, (asked, answer)) in effort::sampled(cases.into_iter().flatten().rev(), 6) {
         let contract = Contract::preset(contract).expect("a preset");
         let scenario = answered(&default_scenario(contract.clone()), asked, answer);
-        let advice = advise(&scenario, &NEVER);
-        let fixed = advice.recommended();
-        let summary = advice.fix_summary();
+        let advice = advise(&scenario);
+        let fixed = advice.recommended_scenario();
+        let summary = fix_summary(&advice);
         let named = format!("{}, {asked}={answer}: {summary}", contract.name);
-        let run = recommended_spec(&advice).simulate().expect("a short run");
+        let run = advice.recommended_spec().simulate().expect("a short run");
         assert!(run.tally().by_task[0] == 1 && run.worst().is_honest(), "{named}");
         assert!(fixed.strategy.crash.is_none() || scenario.strategy.crash.is_some(), "{named}");
         assert!(fixed.others.len() <= scenario.others.len(), "{named}");
-        assert_eq!(contract.stores_keys(), advice.is_recommendation_safe(), "{named}");
+        assert_eq!(contract.stores_keys(), advice.results().is_recommendation_safe(), "{named}");
     }
 }
 
@@ -372,17 +348,17 @@ fn a_recommendation_works_without_faults_and_adds_no_restarts() {
 fn harmful_policy_behavior_is_removed() {
     for case in effort::sampled([5, 12, 19], 3) {
         let run = advise::without_fault(&gallery::cases().nth(case - 1).expect("a case").1);
-        let advice = advise(&run, &NEVER);
-        let fixed = advice.recommended();
-        let summary = advice.fix_summary();
+        let advice = advise(&run);
+        let fixed = advice.recommended_scenario();
+        let summary = fix_summary(&advice);
         let change = [(5, "(pin the key)"), (12, "Report the saved outcome"), (19, "Drop the cache")]
             .map(|(of, change)| if of == case { change } else { "" })
             .concat();
-        assert!(matches!(advice.mend, Remedy::Policy(_)) && summary.contains(&change), "{case}: {summary}");
+        assert!(matches!(advice.results().mend, Remedy::Policy(_)) && summary.contains(&change), "{case}: {summary}");
         let Strategy { drift, on_timeout, memo, .. } = &fixed.strategy;
         assert!(drift.is_none() && *on_timeout != Reaction::Completed && *memo != SuccessCache::ByArguments, "{case}");
         assert_eq!((&fixed.others, &fixed.strategy.crash), (&run.others, &None), "{case}: {summary}");
-        assert!(advise::judge(&fixed, &NEVER).is_safe(), "{case}: {summary}");
+        assert!(is_safe_when_judged_again(&advice), "{case}: {summary}");
     }
 }
 
@@ -390,10 +366,10 @@ fn harmful_policy_behavior_is_removed() {
 fn key_settings_of_a_service_without_keys_do_not_hide_the_fix() {
     let scenario = default_scenario(Contract::preset("github-create-issue").expect("a preset"));
     let scenario = answered(&answered(&scenario, "kept", "30m"), "running", "both");
-    let advice = advise(&scenario, &NEVER);
-    assert!(position(&advice, "add support for idempotency keys").is_some(), "{}", advice.fix_summary());
+    let advice = advise(&scenario);
+    assert!(position(&advice, "add support for idempotency keys").is_some(), "{}", fix_summary(&advice));
     assert_eq!(
-        advice.recommended().contract.retention,
+        advice.recommended_scenario().contract.retention,
         scenario.contract.retention,
         "the file stays true to the service"
     );
@@ -402,26 +378,29 @@ fn key_settings_of_a_service_without_keys_do_not_hide_the_fix() {
 #[test]
 fn a_fix_can_need_two_service_changes() {
     let scenario = answered(&answered(&default_scenario(Contract::default()), "kept", "30m"), "running", "both");
-    let advice = advise(&scenario, &NEVER);
-    let summary = advice.fix_summary();
-    let items = checklist::of(&advice);
+    let advice = advise(&scenario);
+    let summary = fix_summary(&advice);
+    let items = advice.ticket().checklist();
     let first = position(&advice, "keep keys for at least 2 hours").expect("a request to the service");
     assert!(items[first + 1].contains("owner to lock the key"), "{summary}");
-    assert!(summary.contains(&items[first..first + 2].join(" ")) && !advice.is_recommendation_safe(), "{summary}");
+    assert!(
+        summary.contains(&items[first..first + 2].join(" ")) && !advice.results().is_recommendation_safe(),
+        "{summary}"
+    );
 }
 
 #[test]
 #[ignore = "slow: it judges a client"]
 fn a_slow_service_calls_for_a_longer_timeout_or_escalation() {
     let slow = narrowed(default_scenario(Contract { processing: SimDuration::secs(45), ..Contract::default() }));
-    let waits = advise(&slow, &NEVER);
-    let items = checklist::of(&waits);
+    let waits = advise(&slow);
+    let items = waits.ticket().checklist();
     assert!(items.iter().any(|item| item.contains("Raise the timeout to 2 min")), "{items:?}");
-    assert_eq!(waits.recommended().strategy.verify, Verify::None, "{}", waits.fix_summary());
+    assert_eq!(waits.recommended_scenario().strategy.verify, Verify::None, "{}", fix_summary(&waits));
     assert_eq!(items.iter().filter(|item| item.contains("SDK")).count(), 1, "summary once: {items:?}");
     let lock = Retention::For(SimDuration::secs(30));
-    let advice = advise(&Scenario { contract: Contract { lock, ..slow.contract.clone() }, ..slow }, &NEVER);
-    let summary = advice.fix_summary();
+    let advice = advise(&Scenario { contract: Contract { lock, ..slow.contract.clone() }, ..slow });
+    let summary = fix_summary(&advice);
     assert!(summary.contains("Raise the timeout") && !summary.contains("Do not retry"), "{summary}");
 }
 
@@ -429,62 +408,62 @@ fn a_slow_service_calls_for_a_longer_timeout_or_escalation() {
 fn the_checklist_omits_items_that_do_not_apply() {
     let scenario = default_scenario(Contract::preset("stripe-v1").expect("a preset"));
     let once = answered(&answered(&scenario, "tries", "once-asks"), "client-key", "per-intent");
-    let items = checklist::of(&advise(&once, &NEVER)).join(" ");
+    let items = advise(&once).ticket().checklist().join(" ");
     // Even with one attempt, a restart sends the key again. A procedure that resends allows two sends.
     assert!(items.contains("under 23 hours old") && items.contains("Send at most 2 times in"), "{items}");
     assert!(!items.contains("owner"), "{items}");
     // File names are quoted for the shell.
-    let line = report::advise::ci_line(&advise(&once, &NEVER), "my retries.json");
-    assert!(line.starts_with("retryscope check 'my retries.json' && "), "{line}");
+    let report = advice_report::markdown(&advise(&once), "my retries.json");
+    assert!(report.contains("retryscope check 'my retries.json'"), "{report}");
 }
 
 #[test]
 fn the_screen_can_answer_judge_fix_and_play() {
     let mut app = opened("naive-retry", "none");
-    app.update(Some(Action::Advise));
+    perform(&mut app, Action::Advise);
     let is_safe = |app: &mut App| {
         app.finish_tasks();
-        app.advising().expect("open").told.latest.as_ref().expect("it is known").advice.is_safe()
+        app.advice_state().expect("open").told.latest.as_ref().expect("it is known").advice.is_safe()
     };
     assert!(!is_safe(&mut app));
     for _ in 0..5 {
-        app.update(Some(Action::Move(Direction::Down)));
+        perform(&mut app, Action::Move(Direction::Down));
     }
     // Escalate after the last attempt, then return to the key.
     for direction in [Direction::Down, Direction::Down, Direction::Right, Direction::Up, Direction::Up] {
-        app.update(Some(Action::Move(direction)));
+        perform(&mut app, Action::Move(direction));
     }
     // From none to per-attempt, per-run, hashed, per-intent; and back to per-run.
     for _ in 0..4 {
-        app.update(Some(Action::Move(Direction::Right)));
+        perform(&mut app, Action::Move(Direction::Right));
     }
     assert!(is_safe(&mut app));
-    app.update(Some(Action::Move(Direction::Left)));
-    app.update(Some(Action::Move(Direction::Left)));
+    perform(&mut app, Action::Move(Direction::Left));
+    perform(&mut app, Action::Move(Direction::Left));
     assert!(!is_safe(&mut app));
     // The advice follows the question on key retention.
-    app.update(Some(Action::Judge));
-    app.update(Some(Action::Open));
+    perform(&mut app, Action::Check);
+    perform(&mut app, Action::Open);
     app.finish_tasks();
     let summary = Picture::of(&app, (100, 30)).text();
     assert!(summary.contains("Change the client (pin the key)"), "{summary}");
     // With the fix applied, it is safe.
-    app.update(Some(Action::Judge));
+    perform(&mut app, Action::Check);
     assert!(is_safe(&mut app));
     // Back at the key: on to none, and to per-attempt.
-    app.update(Some(Action::Nth(5)));
+    perform(&mut app, Action::Nth(5));
     for _ in 0..2 {
-        app.update(Some(Action::Move(Direction::Right)));
+        perform(&mut app, Action::Move(Direction::Right));
     }
     assert!(!is_safe(&mut app));
-    app.update(Some(Action::Play));
+    perform(&mut app, Action::Play);
     assert!(app.trace().kinds().into_iter().any(is_unsafe));
     assert!(app.player.playing, "and is played");
-    app.update(Some(Action::Close));
+    perform(&mut app, Action::Close);
     assert!(!is_safe(&mut app) && app.screen == Screen::Advice, "the answers are still there");
     // Opening another run prefills the answers from it.
-    app.reload(Ok(opened("pinned-intent-key", "lost-ack").trace().scenario().clone()));
-    assert_eq!(app.advising().expect("open").scenario().strategy.name.as_str(), "pinned-intent-key");
+    app.reload_spec(Ok(opened("pinned-intent-key", "lost-ack").trace().spec().clone()));
+    assert_eq!(app.advice_state().expect("open").scenario().strategy.name.as_str(), "pinned-intent-key");
     assert!(is_safe(&mut app));
 }
 
@@ -562,9 +541,13 @@ fn the_report_after_the_last_attempt_is_checked_for_any_number_of_attempts() {
         ] {
             let scenario =
                 with_strategy(&json!({ "key": "per-intent", "maxAttempts": attempts, "onExhausted": report }));
-            let advice = advise::judge(&scenario, &NEVER);
-            let outcome = advice.counterexample().map(|run| simulate(&run).expect("a short run").worst());
-            assert_eq!((outcome, advice.is_safe()), (expected, expected.is_none()), "{attempts} then {report}");
+            let advice = judge(&scenario);
+            let outcome = advice.counterexample().map(|run| run.simulate().expect("a short run").worst());
+            assert_eq!(
+                (outcome, advice.results().is_safe()),
+                (expected, expected.is_none()),
+                "{attempts} then {report}"
+            );
         }
     }
 }
@@ -581,24 +564,24 @@ fn problems_that_need_many_faults_or_another_reaction_are_found_and_fixed() {
         ],
         2,
     ) {
-        let advice = advise(&with_strategy(&strategy), &NEVER);
-        let run = simulate(&advice.counterexample().expect("a counterexample")).expect("a short run");
+        let advice = advise(&with_strategy(&strategy));
+        let run = advice.counterexample().expect("a counterexample").simulate().expect("a short run");
         assert!(!run.worst().is_honest(), "{strategy}");
-        assert!(advise::judge(&advice.recommended(), &NEVER).is_safe(), "{strategy}");
+        assert!(is_safe_when_judged_again(&advice), "{strategy}");
     }
 }
 
 #[test]
 fn saving_after_previewing_the_fix_keeps_the_original_answers() {
     let mut app = opened("naive-retry", "none");
-    for action in [Action::Advise, Action::Judge, Action::Open, Action::Judge, Action::Export] {
-        app.update(Some(action));
+    for action in [Action::Advise, Action::Check, Action::Open, Action::Check, Action::Save] {
+        perform(&mut app, action);
         app.finish_tasks();
     }
-    let advice = app.advising().expect("open").advice_to_save().expect("advice");
-    let fixed = advice.recommended().strategy;
+    let advice = advice_to_save(&app).expect("advice");
+    let fixed = advice.recommended_scenario().strategy;
     assert_eq!((fixed.key, fixed.on_exhausted), (KeyPolicy::PerIntent, OnExhausted::Escalate));
-    let markdown = report::advise::markdown(advice, "retries.json");
+    let markdown = advice_report::markdown(&advice, "retries.json");
     for part in ["- [ ] 1. Before sending, insert", "Report the saved outcome", "Your client sends no key."] {
         assert!(markdown.contains(part), "{part}\n{markdown}");
     }
@@ -607,11 +590,11 @@ fn saving_after_previewing_the_fix_keeps_the_original_answers() {
 #[test]
 fn the_screen_lists_every_choice_of_the_current_question() {
     let mut app = opened("naive-retry", "none");
-    app.update(Some(Action::Advise));
+    perform(&mut app, Action::Advise);
     app.finish_tasks();
     assert!(!Picture::of(&app, (200, 55)).text().contains("Not safe"), "nothing has been answered");
     for action in [Action::Nth(5), Action::Open, Action::Nth(0)] {
-        app.update(Some(action));
+        perform(&mut app, action);
     }
     for question in questions() {
         for size in effort::sampled([(60, 18), (80, 24), (200, 55)], 3) {
@@ -619,7 +602,7 @@ fn the_screen_lists_every_choice_of_the_current_question() {
             assert!(question.answers.iter().all(|answer| screen.contains(&format!(") {}", answer.say))), "{screen}");
             assert!(screen.contains("Not safe"), "{screen}");
         }
-        app.update(Some(Action::Move(Direction::Down)));
+        perform(&mut app, Action::Move(Direction::Down));
     }
 }
 
@@ -627,10 +610,10 @@ fn the_screen_lists_every_choice_of_the_current_question() {
 fn a_key_hashed_from_reworded_arguments_is_not_safe_and_gets_the_recipe() {
     let start = answered(&default_scenario(Contract::default()), "tries", "three-asks");
     let hashed = answered(&start, "client-key", "hashed");
-    let advice = advise(&hashed, &NEVER);
-    assert_eq!(simulate(&advice.counterexample().expect("a run")).expect("a short run").ledger().len(), 2);
-    let Remedy::Policy(fix) = &advice.mend else { panic!("{}", advice.fix_summary()) };
-    assert_eq!(advise::changes(&hashed, fix), [SAVE_AND_RESEND, "A refusal ends the task as failed"]);
+    let advice = advise(&hashed);
+    assert_eq!(advice.counterexample().expect("a run").simulate().expect("a short run").ledger().len(), 2);
+    let Remedy::Policy(fix) = &advice.results().mend else { panic!("{}", fix_summary(&advice)) };
+    assert!(fix.strategy.drift.is_none() && advice.recommended_spec().key_source().pin_options().is_some());
     // Any other answer about the key takes the rewording back.
     for key in ["none", "per-attempt", "per-run", "per-intent"] {
         assert_eq!(answered(&hashed, "client-key", key).strategy.drift, None, "{key}");
@@ -645,8 +628,8 @@ fn a_key_hashed_from_reworded_arguments_is_not_safe_and_gets_the_recipe() {
 fn a_claim_of_safety_names_a_reworded_retry_and_the_key_retention() {
     let summary = |answers: &[(&str, &str)]| {
         let start = default_scenario(Contract::default());
-        let advice = advise(&answers.iter().fold(start, |of, (ask, answer)| answered(&of, ask, answer)), &NEVER);
-        if advice.is_safe() { advice.verdict() } else { advice.fix_summary() }
+        let advice = advise(&answers.iter().fold(start, |of, (ask, answer)| answered(&of, ask, answer)));
+        if advice.results().is_safe() { verdict(&advice) } else { fix_summary(&advice) }
     };
     let same_arguments = "Safe, if every retry has the first call's exact arguments";
     for (answers, parts) in [
@@ -708,7 +691,7 @@ static CLIENTS: LazyLock<Vec<Scenario>> = LazyLock::new(|| {
 fn for_all_answers_the_recipe_pins_the_key_and_survives_a_rewording_and_a_restart() {
     let services = &*SERVICES;
     let clients = &*CLIENTS;
-    let now = advise::judge(&default_scenario(Contract::default()), &NEVER).now;
+    let now = judge(&default_scenario(Contract::default())).into_advice().now;
     let lost = Fault::preset("lost-ack").expect("a fault");
 
     let is_valid = |index: &usize| {
@@ -717,18 +700,18 @@ fn for_all_answers_the_recipe_pins_the_key_and_survives_a_rewording_and_a_restar
         if scenario.check().is_err() {
             return false;
         }
-        let advice = advise::Advice { scenario, now: now.clone(), mend: Remedy::None, meanwhile: None };
-        let recipe = recommended_spec(&advice);
+        let advice = with_results(Advice { scenario, now: now.clone(), mend: Remedy::None, meanwhile: None });
+        let recipe = advice.recommended_spec();
         let lifetime = recipe.key_source().pin_options().expect("a pinned key").key_lifetime;
         let is_in_time = contract.retention.limit().is_none_or(|kept| lifetime <= kept);
-        assert!(is_in_time && lifetime.is_zero() != may_resend_to(&contract), "{:?}", advice.scenario);
+        assert!(is_in_time && lifetime.is_zero() != may_resend_to(&contract), "{:?}", advice.results().scenario);
 
         let restarted = recipe.with_fault(lost.clone()).edited(|parts| {
             parts.add_circumstance(CircumstanceKind::Restart.with_default_options(&parts.base_scenario));
         });
         let run = restarted.simulate().expect("a short run");
-        assert!(recipe.rewording().is_some() && run.ledger().len() == 1, "{:?}", advice.scenario);
-        assert!(run.worst().is_honest(), "{:?}", advice.scenario);
+        assert!(recipe.rewording().is_some() && run.ledger().len() == 1, "{:?}", advice.results().scenario);
+        assert!(run.worst().is_honest(), "{:?}", advice.results().scenario);
         true
     };
     let step = if effort::is_thorough() { 1 } else { 6_337 };
@@ -747,16 +730,16 @@ fn advice_is_the_recipe_for_every_service_and_an_independent_search_confirms_it(
     for (index, service) in services.iter().enumerate().step_by(step) {
         let contract = service.contract.clone();
         let scenario = Scenario { contract: contract.clone(), ..clients[index * 379 % clients.len()].clone() };
-        if scenario.check().is_err() || !advise::is_affordable(&scenario) {
+        if scenario.check().is_err() || !SpecAdvice::is_affordable(&RunSpec::from_scenario(scenario.clone())) {
             continue;
         }
-        let advice = advise(&scenario, &NEVER);
-        let summary = advice.fix_summary();
-        if advice.is_safe() {
+        let advice = advise(&scenario);
+        let summary = fix_summary(&advice);
+        if advice.results().is_safe() {
             continue;
         }
 
-        let recipe = recommended_spec(&advice);
+        let recipe = advice.recommended_spec();
         let kept = if contract.stores_keys() { contract.retention.limit() } else { Some(SimDuration::ZERO) };
         let lifetime = recipe.key_source().pin_options().expect("a pinned key").key_lifetime;
         assert!(
@@ -769,13 +752,13 @@ fn advice_is_the_recipe_for_every_service_and_an_independent_search_confirms_it(
         let attempts = scenario.strategy.max_attempts.get() * sdk.map_or(1, |sdk| sdk.retries.get() + 1);
         assert!(strategy.max_attempts.get() == attempts && !strategy.verify.looks_alike(), "{summary}");
         assert!(!summary.contains("nothing goes wrong") && summary.matches(" runs").count() <= 2, "{summary}");
-        let is_never_wrong = advice.meanwhile.as_ref().is_some_and(|today| today.swept.wrong.is_none());
-        assert!(is_never_wrong || !matches!(advice.mend, Remedy::None), "{scenario:?}\n{summary}");
+        let is_never_wrong = advice.results().meanwhile.as_ref().is_some_and(|today| today.swept.wrong.is_none());
+        assert!(is_never_wrong || !matches!(advice.results().mend, Remedy::None), "{scenario:?}\n{summary}");
 
         let forbid = [&Forbid::USUAL[..], &[Forbid::Kind(OutcomeKind::FalseFailure)]].concat();
         let mut search = recipe.exploration(advise::bounds(recipe.base_scenario()), forbid);
         while search.advance(32, || false) {}
-        assert!(!advice.is_recommendation_safe() || search.failure().is_none(), "{summary}");
+        assert!(!advice.results().is_recommendation_safe() || search.failure().is_none(), "{summary}");
         confirmed += 1;
     }
     assert!(confirmed > 0);
@@ -791,18 +774,19 @@ fn a_service_without_keys_is_sent_to_once_until_it_has_changed() {
     let all: Vec<Scenario> = pairs.filter(|scenario| scenario.check().is_ok()).collect();
     assert!(all.len() > 3_000, "{}", all.len());
     // The steps for today do not depend on the results of a search. So one result stands in for all.
-    let judged = advise::judge(&all[0], &NEVER);
+    let judged = judge(&all[0]);
     let faults = ["none", "lost-ack", "late-commit", "lost-request", "error-after", "unavailable"];
     let faults = faults.map(|name| Fault::preset(name).expect("a fault"));
     for scenario in effort::sampled(all, 397) {
-        let meanwhile = Some(Fix { strategy: scenario.strategy.clone(), swept: judged.now.clone() });
-        let advice = advise::Advice { scenario, now: judged.now.clone(), mend: Remedy::None, meanwhile };
-        let steps = checklist::of(&advice);
+        let meanwhile = Some(Fix { strategy: scenario.strategy.clone(), swept: judged.results().now.clone() });
+        let advice =
+            with_results(Advice { scenario, now: judged.results().now.clone(), mend: Remedy::None, meanwhile });
+        let steps = advice.ticket().checklist();
         assert!(steps.iter().any(|step| step.contains("add support for idempotency keys")), "{steps:?}");
         assert!(steps.last().is_some_and(|step| step.ends_with("before you turn on retries.")), "{steps:?}");
         assert!(steps[1].starts_with("2. If that record already exists, send nothing"), "{steps:?}");
         assert!(!steps.concat().replace("ever resend", "").contains("esend"), "{steps:?}");
-        let recipe = recommended_spec(&advice);
+        let recipe = advice.recommended_spec();
         for fault in &faults {
             let run = recipe.with_fault(fault.clone()).simulate().expect("a short run");
             let requests = run.messages().filter(|message| matches!(message.payload, Payload::Request { .. }));
@@ -815,11 +799,11 @@ fn a_service_without_keys_is_sent_to_once_until_it_has_changed() {
 fn a_correct_client_keeps_its_key_and_its_retries_if_keys_expire_early() {
     let answers = [("kept", "30m"), ("client-key", "per-intent"), ("tries", "three-asks")];
     let start = default_scenario(Contract::default());
-    let advice = advise(&answers.iter().fold(start, |of, (ask, answer)| answered(&of, ask, answer)), &NEVER);
-    let lines = advice.fix_lines();
+    let advice = advise(&answers.iter().fold(start, |of, (ask, answer)| answered(&of, ask, answer)));
+    let lines = advice.ticket().fix_lines("- ");
     assert!(lines[1] == "Change the client (pin the key):" && lines[4].contains("under 28 minutes old"), "{lines:?}");
     assert!(lines.iter().any(|line| line.contains("keep keys for at least 2 hours")), "{lines:?}");
-    assert_eq!(advice.recommended().strategy.max_attempts.get(), 3);
+    assert_eq!(advice.recommended_scenario().strategy.max_attempts.get(), 3);
 }
 
 fn explored(name: &str, scenario: &serde_json::Value, options: &[&str]) -> (String, String, Option<i32>) {
@@ -856,12 +840,14 @@ fn explore_reports_a_known_duplicate_although_the_whole_search_is_too_large() {
 fn the_printed_advice_says_to_pin_the_key_once_and_repeats_no_line() {
     let all = combinations(default_scenario(Contract::default()), &["client-key", "kept"]);
     for scenario in effort::sampled(all, 11) {
-        let advice = advise(&scenario, &NEVER);
-        let items = checklist::of(&advice);
+        let advice = advise(&scenario);
+        let items = advice.ticket().checklist();
         assert_eq!(items.iter().filter(|item| item.starts_with("1. Before sending")).count(), 1, "{items:?}");
 
-        for report in [report::advise::text(&advice, "a.json"), report::advise::markdown(&advice, "a.json")] {
-            for step in SpecAdvice::from(&advice).ticket().procedure.client_steps {
+        for report in
+            [advice_report::text(&advice, "a.json", ReportLength::Full), advice_report::markdown(&advice, "a.json")]
+        {
+            for step in advice.ticket().procedure.client_steps {
                 assert!(items.iter().any(|item| item.ends_with(&step)), "{step}\n{items:?}");
                 assert_eq!(report.matches(&step).count(), 1, "{step}\n{report}");
             }
@@ -872,5 +858,5 @@ fn the_printed_advice_says_to_pin_the_key_once_and_repeats_no_line() {
 #[test]
 fn judging_an_unsafe_policy_gives_no_safe_recommendation() {
     let naive = Scenario::from_json(r#"{"strategy": "naive-retry", "fault": "none"}"#).unwrap();
-    assert!(!advise::judge(&naive, &NEVER).is_recommendation_safe());
+    assert!(!judge(&naive).results().is_recommendation_safe());
 }

@@ -68,7 +68,7 @@ fn markdown_rows_keep_their_columns_for_any_name() {
 #[test]
 fn json_omits_payment_fields_for_other_tools() {
     let run = run(EMAIL);
-    let written: Value = serde_json::from_str(&report::json::run(&run)).unwrap();
+    let written: Value = crate::support::run_json(&run);
     let entry = &written["ledger"][0];
     assert_eq!(entry["id"], "ch_1", "programs read this id, so it does not follow the noun");
     assert_eq!(entry["args"]["to"], "ann@example.com");

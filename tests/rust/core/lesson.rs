@@ -1,13 +1,13 @@
 //! The built-in lesson: its statements are true of the runs that it shows.
 
-mod adapted;
+pub(crate) mod adapted;
 mod authoring;
 
 use std::collections::BTreeSet;
 
 use regex_lite::Regex;
 use retryscope::lesson::{
-    Lesson, MarkedRun, ResolvedBeat, Slide, Staging, Talk, View, from_str, full_text, paragraph, quizzes, warnings,
+    MarkedRun, ResolvedBeat, Slide, Staging, Talk, View, from_str, full_text, paragraph, quizzes, warnings,
 };
 use retryscope::model::key::intent_key;
 use retryscope::model::{Fault, Scenario, Strategy, Task, Text, Time};
@@ -23,14 +23,12 @@ use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::json;
 
+use crate::support::main_lesson;
+
 const TEMPLATE: &str = include_str!("../../../src/core/assets/lesson.json");
 
 fn beats() -> Vec<(ResolvedBeat, Trace)> {
-    [Lesson::built_in().beats, Lesson::advanced().beats]
-        .concat()
-        .into_iter()
-        .map(|beat| (beat.clone(), simulate(&beat.scenario).unwrap()))
-        .collect()
+    Talk::built_in().lesson.beats.into_iter().map(|beat| (beat.clone(), simulate(&beat.scenario).unwrap())).collect()
 }
 
 /// The headline and the sentences of a page.
@@ -228,7 +226,7 @@ fn the_right_answers_agree_with_the_simulator() {
 
 #[test]
 fn the_questions_are_distinct_and_no_answer_or_position_is_usually_right() {
-    let asked: Vec<_> = Lesson::built_in().beats.into_iter().filter_map(|beat| beat.question).collect();
+    let asked: Vec<_> = main_lesson().beats.into_iter().filter_map(|beat| beat.question).collect();
     let asks: BTreeSet<String> = asked.iter().map(|question| question.ask.to_string()).collect();
     assert_eq!(asks.len(), asked.len());
     let predicts_duplicate = asked.iter().filter(|question| question.options[question.right].text.contains("second"));
@@ -392,7 +390,7 @@ fn the_story_is_true_of_any_task() {
 
 #[test]
 fn the_short_lesson_omits_only_the_extra_chapters() {
-    let lesson = Lesson::built_in();
+    let lesson = main_lesson();
     let remaining = |beat: &ResolvedBeat| !lesson.chapters[beat.chapter].extra;
     let all = lesson.beats.clone();
     let shown =
@@ -404,7 +402,7 @@ fn the_short_lesson_omits_only_the_extra_chapters() {
 
 #[test]
 fn the_short_lesson_has_at_most_20_pages_and_three_votes() {
-    let short = Lesson::built_in().short();
+    let short = main_lesson().short();
     let votes = short.beats.iter().filter(|beat| beat.question.is_some()).count();
     assert!(votes <= 3 && short.beats.len() + votes <= 20, "{} beats, {votes} votes", short.beats.len());
 }

@@ -397,7 +397,7 @@ fn the_reworded_retry_suits_the_argument() {
     ] {
         let effect = json!({ "noun": noun, "plural": noun, "verb": "makes", "done": "made" });
         let task = serde_json::from_value(json!({ "id": "a", "tool": "b", "args": args, "effect": effect })).unwrap();
-        assert_eq!(retryscope_core::internal::lesson::reworded_name_and_value(&task), expected);
+        assert_eq!(super::lesson::adapted::reworded_name_and_value(&task), expected);
     }
 }
 

@@ -7,23 +7,24 @@ use std::time::Duration;
 use retryscope::model::by_name::Preset;
 use retryscope::model::scenario::Network;
 use retryscope::model::strategy::Verify;
-use retryscope::model::task::Args;
 use retryscope::model::{AgentId, Contract, Fault, Scenario, SimDuration, Strategy, Text, Time, gallery};
 use retryscope::sim::alternatives::alternatives;
-use retryscope::sim::details;
 use retryscope::sim::live::{FaultSchedule, Found, Full, Live, Newest, Outgoing, Query, UpstreamOutcome};
 use retryscope::sim::simulate;
+use retryscope::trace::Belief;
 use retryscope::trace::story::sentence;
 use retryscope::trace::world::Gap;
 use retryscope::trace::{
     ChargeId, EventKind, Key, MessageId, Observed, Payload, Refusal, Report, Response, Snapshot, Trace,
 };
-use retryscope::tui::app::App;
-use retryscope::tui::keys::{self, Action};
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::live::Feed;
-use retryscope::tui::picture::Picture;
-use retryscope::tui::theme::Appearance;
+use retryscope_core::internal::details::by_topic;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::runs::live_feed::Feed;
+use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::internal::widgets::picture::Picture;
+
+use crate::tui::paint::key;
 
 /// The result of a lookup.
 type Finding = Result<Option<ChargeId>, &'static str>;
@@ -311,15 +312,16 @@ fn the_screen_says_why_a_client_was_charged_twice_and_goes_on_saying_so() {
     };
     insta::assert_snapshot!(Picture::of(&open(), (80, 24)).text());
     // No key replaces the live run, even when followed by Enter.
-    #[expect(deprecated, reason = "the released table lists every action of a screen")]
-    for binding in keys::at(open().key_context()) {
+    let named =
+        ["space", "Enter", "Esc", "Tab", "←", "→", "↑", "↓", "PgUp", "PgDn", "Home", "End", "F5"].map(String::from);
+    for name in ('!'..='~').map(String::from).chain(named) {
         let mut app = open();
-        for action in [Some(binding.action), Some(Action::Open), None] {
-            app.update(action);
+        for name in [&name, "Enter"] {
+            app.key(key(name));
             app.advance(Duration::from_secs(1));
         }
-        assert!(app.trace().observed().is_some(), "{:?}", binding.action);
-        assert!(!Picture::of(&app, (80, 24)).text().contains("opens it"), "{:?}: it opens no lesson", binding.action);
+        assert!(app.trace().observed().is_some(), "{name}");
+        assert!(!Picture::of(&app, (80, 24)).text().contains("opens it"), "{name}: it opens no lesson");
     }
 }
 
@@ -427,21 +429,22 @@ fn a_lookup_that_finds_both_charges_updates_the_belief() {
     let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
     let believes = |live: &Live| {
         let world = Snapshot::at(live.trace(), live.trace().end());
-        (live.charges().len(), live.trace().believed_done(agent, world.belief()), world.gap_of(agent))
+        (live.charges().len(), world.belief(), world.gap_of(agent))
     };
     for n in [0, 10_000] {
         let call = live.advance(at(n)).request(agent, None, args_of(&scenario), false).expect("room");
         live.advance(at(n + 5_000)).hang_up(call);
     }
-    assert_eq!(believes(&live), (2, "one charge".to_owned(), Gap::Wrong), "the first response was lost");
+    assert_eq!(believes(&live), (2, Belief::Done, Gap::Wrong), "the first response was lost");
     let mut looked = live;
     looked.look(agent, &Query::All).expect("room");
     looked.advance(at(20_000));
-    assert_eq!(believes(&looked), (2, "more than one charge".to_owned(), Gap::None));
+    assert_eq!(believes(&looked), (2, Belief::Several, Gap::None));
     let told = sentence(looked.trace(), looked.trace().events().last().expect("an event"));
     assert_eq!(told, "The agent learns that ch_1 is in the ledger, and that it is not the only one.");
     // The client's retry policy is unknown.
-    let details = details::of(looked.trace(), true);
+    let details: Vec<_> =
+        by_topic(looked.trace(), true).into_iter().map(|(topic, text)| (topic.heading(), text)).collect();
     assert!(
         details.contains(&("Observed", "an external client. This run was not simulated.".to_owned())),
         "{details:?}"
@@ -579,33 +582,10 @@ fn the_verdict_becomes_unknown_even_past_the_warning_limit() {
     assert!(!live.trace().knows_ledger());
 }
 
-/// The second request repeats the first, so the late effect belongs to the third.
 #[test]
-#[expect(deprecated, reason = "tests the released upstream API")]
-fn a_late_effect_goes_to_the_task_that_has_none() {
-    let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-    let scenario = Scenario { network: Network { latency: SimDuration::ZERO }, ..scenario };
-    let mut live = Live::new(scenario, FaultSchedule::AsPlanned, 1_000).served_elsewhere(true);
-    for (key, customer, may_repeat, made) in
-        [("a", "acme", false, Some(1)), ("a", "acme", true, None), ("b", "zeta", false, None)]
-    {
-        live.request(AgentId::default(), Some(key), Args::of(customer, 1), false).expect("room");
-        let out = std::iter::from_fn(|| live.take_outgoing()).collect::<Vec<_>>();
-        let work =
-            out.iter().find_map(|out| if let Outgoing::Work { request, .. } = out { Some(*request) } else { None });
-        let request = work.expect("it is handed over");
-        assert_eq!(live.may_repeat(request), may_repeat);
-        live.served(request, made, UpstreamOutcome::Done);
-    }
-    live.made_late(1);
-    assert_eq!(live.charged_each(), [1, 1]);
-}
-
-#[test]
-#[expect(deprecated, reason = "tests the released upstream API")]
 fn requests_are_forwarded_and_responses_returned() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000).served_elsewhere(false);
+    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000).with_upstream();
     let agent = AgentId::default();
     let secs = |secs: u64| Time::from_ms(secs * 1_000);
     let told = |live: &mut Live, at| {
@@ -616,15 +596,23 @@ fn requests_are_forwarded_and_responses_returned() {
         [Outgoing::InHand { .. }, Outgoing::Work { request, .. }] => *request,
         other => panic!("{other:?}"),
     };
-    // The key, the number of effects, and the charge in the response (0 for none).
-    for (call, (key, made, charge)) in
-        (1..).zip([(Some("a"), 1, 1), (Some("b"), 1, 2), (Some("a"), 0, 1), (None, 0, 0), (None, 2, 4)])
-    {
+    // The key, the number of effects, the upstream's response, and the charge in the response (0 for none).
+    for (call, (key, made, outcome, charge)) in (1..).zip([
+        (Some("a"), 1, UpstreamOutcome::Done, 1),
+        (Some("b"), 1, UpstreamOutcome::Done, 2),
+        (Some("a"), 0, UpstreamOutcome::Replayed, 1),
+        (None, 0, UpstreamOutcome::Unclear, 0),
+        (None, 2, UpstreamOutcome::Done, 4),
+    ]) {
         let at = 10 * u64::from(call);
         live.advance(secs(at)).request(agent, key, args_of(&scenario), false).expect("room");
         let request = work(&told(&mut live, at + 2));
-        assert!(live.advance(secs(at + 5)).served(request, Some(made), UpstreamOutcome::Done));
-        assert!(!live.advance(secs(at + 5)).served(request, Some(made), UpstreamOutcome::Done), "it was done");
+        live.advance(secs(at + 5));
+        for _ in 0..made {
+            live.commit_upstream(request, call, false);
+        }
+        assert!(live.respond_upstream(request, outcome));
+        assert!(!live.respond_upstream(request, outcome), "it was done");
         let charge = u32::checked_sub(charge, 1).map(ChargeId::from_index);
         let answer = Response::Success { charge, replayed: made == 0 && charge.is_some() };
         let expected = [Outgoing::Answer { at: secs(at + 7), call, answer }, Outgoing::Over { call }];
@@ -637,23 +625,25 @@ fn requests_are_forwarded_and_responses_returned() {
     work(&told(&mut live, 104));
     live.advance(secs(105)).hang_up(6);
     assert_eq!(told(&mut live, 105), []);
-    assert!(live.advance(secs(106)).served(first, Some(1), UpstreamOutcome::Failed));
+    live.advance(secs(106)).commit_upstream(first, 6, false);
+    assert!(live.respond_upstream(first, UpstreamOutcome::Failed));
     assert_eq!(told(&mut live, 107), []);
     assert_eq!(told(&mut live, 108), [Outgoing::Over { call: 6 }]);
-    assert_eq!((live.at_work(), live.waiting()), (1, 1));
+    assert_eq!((live.upstream_in_flight(), live.waiting()), (1, 1));
     // After a lost response, the client waits until it disconnects.
     let lossy = Scenario { fault: Fault::preset("lost-ack").expect("a preset"), ..scenario.clone() };
-    let mut live = Live::new(lossy, FaultSchedule::AsPlanned, 1_000).served_elsewhere(false);
+    let mut live = Live::new(lossy, FaultSchedule::AsPlanned, 1_000).with_upstream();
     live.advance(secs(0)).request(agent, None, args_of(&scenario), false).expect("room");
     let request = work(&told(&mut live, 2));
-    assert!(live.advance(secs(3)).served(request, Some(1), UpstreamOutcome::Done));
+    live.advance(secs(3)).commit_upstream(request, 1, false);
+    assert!(live.respond_upstream(request, UpstreamOutcome::Done));
     assert_eq!(told(&mut live, 9), [Outgoing::Lost { call: 1 }]);
     live.advance(secs(30)).hang_up(1);
     assert_eq!(told(&mut live, 30), [Outgoing::Over { call: 1 }]);
     // An upstream rejection reaches the client.
     live.advance(secs(40)).request(agent, None, args_of(&scenario), false).expect("room");
     let request = work(&told(&mut live, 42));
-    assert!(live.advance(secs(42)).served(request, Some(0), UpstreamOutcome::Refused(Refusal::KeyReused)));
+    assert!(live.advance(secs(42)).respond_upstream(request, UpstreamOutcome::Refused(Refusal::KeyReused)));
     let answer = Response::Refused(Refusal::KeyReused);
     assert_eq!(told(&mut live, 44), [Outgoing::Answer { at: secs(44), call: 2, answer }, Outgoing::Over { call: 2 }]);
 }

@@ -1,14 +1,15 @@
 //! The safety check of policies with very long runs. A skipped run prevents a pass, and hides no failure.
 
-use retryscope::search::explore::estimate;
 use retryscope::search::fix::NEVER;
 use retryscope::search::{Bounds, Forbid};
 use retryscope::trace::OutcomeKind;
 use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::challenge::ChallengeSpec;
+use retryscope_core::internal::report::advice_report;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
+use crate::core::search::estimate;
 use crate::support::effort;
 
 fn spec(file: &Value) -> RunSpec {
@@ -134,7 +135,6 @@ fn the_size_of_advice_includes_the_time_for_requests_to_overlap() {
             "contract": {"inProgress": "both-run"},
         }));
         assert_eq!(SpecAdvice::is_affordable(&run), is_affordable);
-        assert_eq!(retryscope::advise::is_affordable(run.settings()), is_affordable);
     }
 }
 
@@ -180,7 +180,7 @@ fn the_title_of_markdown_advice_agrees_with_its_verdict() {
     let cases = [(two_workers(3), "safe"), (two_workers(1000), "it is unknown"), (keyless, "retries can charge")];
     for (file, verdict) in effort::sampled(cases, 2) {
         let advice = SpecAdvice::judge(&spec(&file), &NEVER);
-        let markdown = retryscope::report::advise::markdown(advice.results(), "retries.json");
+        let markdown = advice_report::markdown(&advice, "retries.json");
         let title = markdown.lines().next().unwrap();
         assert!(title.contains(&format!(": {verdict}")), "{title}");
     }

@@ -7,8 +7,8 @@ use retryscope::model::by_name::Preset;
 use retryscope::model::strategy::{Backoff, Jitter};
 use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy};
 use retryscope::search::map::{Axis, Map, PARAMETERS, Parameter};
-use retryscope::search::odds::{USUAL_CUT, odds, odds_in_time};
-use retryscope::search::sample::{Z_99, sample, wilson};
+use retryscope::search::odds::{USUAL_CUT, odds};
+use retryscope::search::sample::{Z_99, wilson};
 use retryscope::search::study::{WAITS, study};
 use retryscope::search::table::{self, PLANS, table};
 use retryscope::search::{Chances, FaultKind, Lateness};
@@ -17,6 +17,7 @@ use retryscope::trace::OutcomeKind;
 
 use crate::support;
 use crate::support::effort;
+use crate::support::{finished, spec_of};
 
 /// The table of every strategy and contract, which is counted once for all tests.
 static TABLE: LazyLock<Vec<table::Row>> = LazyLock::new(table);
@@ -30,13 +31,23 @@ fn near(one: f64, other: f64) -> bool {
     (one - other).abs() < 1e-9
 }
 
+fn with_lateness(mut chances: Chances, lateness: Lateness, calls: u32) -> Chances {
+    chances.lateness = lateness;
+    chances.calls = calls;
+    chances
+}
+
+fn parameter(name: &str) -> Parameter {
+    PARAMETERS.into_iter().find(|parameter| parameter.name == name).unwrap()
+}
+
 #[test]
 #[ignore = "slow: it runs every plan for every preset"]
 fn at_equal_weights_the_odds_are_the_counts_of_the_table() {
     let usual = Chances::default().describe();
     assert!(usual.starts_with("per call: request-lost 0.002, request-late 0.002, copied 0.001"), "{usual}");
     let chances = Chances::new(FaultKind::USUAL.map(|kind| (kind, 1.0 / 6.0)));
-    let chances = chances.with(Lateness::fixed(table::LATE), table::CALLS);
+    let chances = with_lateness(chances, Lateness::fixed(table::LATE), table::CALLS);
     let mut rows = 0;
     for row in effort::sampled(TABLE.iter(), 7) {
         let Some(counts) = row.counts else { continue };
@@ -66,7 +77,8 @@ fn the_table_in_the_docs_is_what_the_command_prints() {
 /// Half of the requests arrive 2 h late. A client that retries until one succeeds is charged for those too.
 #[test]
 fn the_horizon_extends_to_the_longest_delay() {
-    let chances = Chances::new([(FaultKind::RequestLate, 0.5)]).with(Lateness::fixed(SimDuration::hours(2)), 100);
+    let chances =
+        with_lateness(Chances::new([(FaultKind::RequestLate, 0.5)]), Lateness::fixed(SimDuration::hours(2)), 100);
     let scenario = Scenario::new(Strategy::preset("naive-retry").unwrap(), Fault::preset("none").unwrap());
     let found = odds(&scenario, &chances, 0.0).unwrap();
     for (kind, right) in
@@ -74,7 +86,7 @@ fn the_horizon_extends_to_the_longest_delay() {
     {
         assert!(near(found.of(kind), right), "{found:?}");
     }
-    let sampled = sample(&scenario, &chances, 4_096, 1, &AtomicBool::new(false)).of(OutcomeKind::Right);
+    let sampled = spec_of(&scenario).sample(&chances, 4_096, 1, &AtomicBool::new(false)).of(OutcomeKind::Right);
     assert!(sampled.low < 0.5 && 0.5 < sampled.high, "{sampled:?}");
 }
 
@@ -133,9 +145,9 @@ fn sampled_runs_agree_with_the_odds() {
     let scenarios = [scenario("verify-then-retry", "keyed"), scenario("keyless-first-attempt", "keyed"), patient];
     for scenario in effort::sampled(scenarios, 3) {
         let strategy = &scenario.strategy.name;
-        for chances in [&often, &often.clone().with(Lateness::fixed(SimDuration::secs(90)), 100)] {
+        for chances in [&often, &with_lateness(often.clone(), Lateness::fixed(SimDuration::secs(90)), 100)] {
             let exact = odds(&scenario, chances, USUAL_CUT).unwrap();
-            let sampled = sample(&scenario, chances, runs, 7, &AtomicBool::new(false));
+            let sampled = spec_of(&scenario).sample(chances, runs, 7, &AtomicBool::new(false));
             assert_eq!(sampled.counts.all(), runs);
             println!("{strategy}: {exact:?} {sampled:?}");
             for kind in OutcomeKind::ALL {
@@ -157,7 +169,7 @@ fn sampled_runs_agree_with_the_odds() {
 fn odds_in_time_are_the_exact_ones_where_little_goes_wrong() {
     let scenario = scenario("verify-then-retry", "keyed");
     let chances = Chances::default();
-    let asked = |stop| odds_in_time(&scenario, &chances, USUAL_CUT, &AtomicBool::new(stop));
+    let asked = |stop| spec_of(&scenario).odds_within_work_limit(&chances, USUAL_CUT, &AtomicBool::new(stop));
     assert_eq!((asked(false), asked(true)), (Some(odds(&scenario, &chances, USUAL_CUT)), None));
 }
 
@@ -167,7 +179,7 @@ fn the_sample_is_the_same_on_one_thread_and_on_many() {
     let scenario = scenario("verify-then-retry", "keyed");
     let draw = |threads| {
         let pool = rayon::ThreadPoolBuilder::new().num_threads(threads).build().unwrap();
-        pool.install(|| sample(&scenario, &Chances::default(), 50_000, 3, &AtomicBool::new(false)))
+        pool.install(|| spec_of(&scenario).sample(&Chances::default(), 50_000, 3, &AtomicBool::new(false)))
     };
     assert_eq!(draw(1), draw(5));
 }
@@ -222,13 +234,13 @@ fn the_study_has_the_shape_of_the_paper() {
 
 #[test]
 fn each_cell_of_a_map_is_the_run_that_it_opens() {
-    let x = Parameter::named("timeout").unwrap();
-    let y = Parameter::named("lateness").unwrap();
+    let x = parameter("timeout");
+    let y = parameter("lateness");
     let scenario = Scenario::new(Strategy::preset("verify-then-retry").unwrap(), Fault::preset("late-commit").unwrap());
     let axis =
         |parameter, to: u64| Axis { parameter, values: (0_u64..12).map(|n| 1_000 + n * (to - 1_000) / 11).collect() };
     let mut map = Map::new(scenario, axis(x, 60_000), axis(y, 120_000));
-    while map.advance(7) {}
+    while spec_of(&map.base).advance_map(&mut map, 7) {}
     let mut kinds = std::collections::BTreeSet::new();
     for (column, row) in (0..12).flat_map(|row| (0..12).map(move |column| (column, row))) {
         let scenario = map.scenario(column, row);
@@ -260,9 +272,9 @@ fn a_map_cell_does_not_inherit_the_backoff_cap_of_its_neighbour() {
         "strategy": {"key": "per-intent", "timeout": "10s", "backoff": {"first": "1s", "factor": 2, "cap": "1s"}},
         "fault": [{"call": 1, "response": "lose"}, {"call": 2, "response": "lose"}]
     }"#;
-    let axis = |name, values| Axis { parameter: Parameter::named(name).unwrap(), values };
+    let axis = |name, values| Axis { parameter: parameter(name), values };
     let backoffs = axis("backoff", vec![60_000, 1_000]);
-    let map = Map::new(Scenario::from_json(file).unwrap(), backoffs, axis("retention", vec![22_500])).finish();
+    let map = finished(Map::new(Scenario::from_json(file).unwrap(), backoffs, axis("retention", vec![22_500])));
     assert_eq!(simulate(&map.scenario(1, 0)).unwrap().ledger().len(), 1);
     assert_eq!(map.cell(1, 0).unwrap().charges, 1);
 }

@@ -7,10 +7,10 @@ use proptest::sample::{select, subsequence};
 use retryscope::model::{Fault, SimDuration};
 use retryscope::search::fix::{NEVER, is_unsafe, is_wrong};
 use retryscope::trace::OutcomeKind;
-use retryscope::tui::why::Why;
 use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_screen::internal::screens::why::state::Why;
 use serde_json::{Value, json};
 
 use crate::support::generators::{sensible, times};

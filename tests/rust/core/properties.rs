@@ -17,20 +17,21 @@ use retryscope::model::task::{Args, Name};
 use retryscope::model::{Fault, Participants, Scenario, SimDuration, Strategy, Text, Time};
 use retryscope::sim::alternatives::alternatives;
 use retryscope::sim::{EVENTS_MAX, Simulator, simulate};
-use retryscope::trace::story::in_short;
+use retryscope::trace::story::sentence;
 use retryscope::trace::{
-    Divergence, Event, EventKind, Message, OutcomeKind, Payload, Recorder, Report, Snapshot, Tally, Trace, Verdict,
-    cause, divergence,
+    Divergence, Event, EventKind, OutcomeKind, Recorder, Report, Snapshot, Tally, Trace, Verdict, divergence,
 };
+use retryscope_screen::internal::screens::why::state::Why;
 use serde_json::Value;
 
 use crate::support::effort;
+use crate::support::spec_of;
 
 pub(crate) use crate::support::generators::{contract, run, sensible, strategy, times};
 
 /// Whether the two runs are described differently at their divergence.
 fn tells_apart(one: &Trace, other: &Trace, parts: &Divergence) -> bool {
-    let said = |trace: &Trace, event: Option<Event>| event.map(|event| (event.agent, in_short(trace, &event)));
+    let said = |trace: &Trace, event: Option<Event>| event.map(|event| (event.agent, sentence(trace, &event)));
     said(one, parts.one) != said(other, parts.other)
 }
 
@@ -40,24 +41,17 @@ proptest! {
     #![proptest_config(times(2_000))]
 
     #[test]
-    fn every_charge_has_a_complete_chain_of_earlier_causes(
+    fn every_duplicate_has_causes_and_none_lies_in_the_future(
         scenario in sensible(), share in 0_u64..=100,
     ) {
         let trace = run(&scenario);
         let known = Time::from_ms(trace.end().as_ms() * share / 100);
-        for charge in Snapshot::at(&trace, known).ledger.iter().copied() {
-            #[expect(deprecated, reason = "the released explainer keeps working")]
-            let links = cause::chain(&trace, charge.id, known);
-            prop_assert_eq!((links[0].kind, links[0].at), (cause::LinkKind::Charge, charge.at));
-            prop_assert!(links.windows(2).all(|pair| pair[1].at <= pair[0].at), "{links:#?}");
-            // Every chain has an arrival, a message, an attempt and a decision.
-            let kinds = [cause::LinkKind::Arrival, cause::LinkKind::Message, cause::LinkKind::Attempt, cause::LinkKind::Decision];
-            let whole = kinds.iter().all(|kind| links.iter().any(|link| link.kind == *kind));
-            prop_assert!(whole || charge.request.is_none(), "{links:#?}");
-            let is_blind = trace.strategy_of(charge.agent).verify == Verify::None;
-            let said_blind = links.iter().any(|link| link.sentence.contains("without verifying"));
-            prop_assert!(is_blind || !said_blind, "{links:#?}");
-        }
+
+        let links = Why::new(&trace, known).links;
+
+        prop_assert!(!links.is_empty() || !Snapshot::at(&trace, known).is_duplicate());
+        prop_assert!(links.iter().all(|link| link.at <= known), "{links:#?}");
+        prop_assert!(links.is_sorted_by_key(|link| link.at), "{links:#?}");
     }
 
     #[test]
@@ -123,7 +117,7 @@ proptest! {
 
         // All ways of counting agree with the trace.
         let tally = trace.tally();
-        prop_assert_eq!(Simulator::default().count(&scenario), Ok(tally));
+        prop_assert_eq!(spec_of(&scenario).outcome_with(&mut Simulator::default()).map(|(tally, _)| tally), Ok(tally));
         let prepared = Participants::new(&scenario);
         let mut simulator = Simulator::default();
         prop_assert_eq!(simulator.count_under(&prepared, &FaultPlan::default(), 0).is_ok(), true);
@@ -159,12 +153,8 @@ let mut tally = Tally::default();
             prop_assert_eq!(whole.doing_of(agent), grown.doing_of(agent));
             prop_assert_eq!((whole.report_of(agent), whole.belief_of(agent)), (grown.report_of(agent), grown.belief_of(agent)));
             prop_assert_eq!(trace.agent_actions(agent, at), growing.agent_actions(agent, at));
-            prop_assert_eq!(trace.beliefs(agent, at), growing.beliefs(agent, at));
-            let has_key = |m: &Message| m.agent == agent && matches!(m.payload, Payload::Request { key: Some(_), .. });
-            prop_assert_eq!(trace.has_keys(agent), trace.messages().any(has_key));
         }
-        prop_assert_eq!((trace.service_actions(at), trace.ledger_statuses(at)), (growing.service_actions(at), growing.ledger_statuses(at)));
-        prop_assert_eq!(trace.sent_until(at), trace.messages().filter(|message| message.sent_at <= at).count());
+        prop_assert_eq!(trace.service_actions(at), growing.service_actions(at));
         for event in trace.events() {
             prop_assert!(!retryscope::trace::story::sentence(&trace, event).is_empty());
         }

@@ -6,18 +6,21 @@ use ratatui::backend::TestBackend;
 use retryscope::lesson::{self, Lesson, ResolvedBeat, ResolvedQuestion, Talk};
 use retryscope::model::text::width;
 use retryscope::trace::{EventKind, Payload, Report, Response, Trace};
-use retryscope::tui::app::{App, SaveRequest};
-use retryscope::tui::keys::{Action, KeyContext};
-use retryscope::tui::lesson::{LessonState, PageKind};
-use retryscope::tui::picture::Picture;
-use retryscope::tui::runtime::Runtime;
-use retryscope::tui::theme::Appearance;
-use retryscope::tui::{ControlFlow, Program as _};
 use retryscope_core::internal;
 use retryscope_core::internal::steps::{self, StepKind};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::keys::ControlFlow;
+use retryscope_screen::internal::keys::{Action, Context};
+use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
+use retryscope_screen::internal::screens::reply::SaveRequest;
+use retryscope_screen::internal::terminal::Program as _;
+use retryscope_screen::internal::terminal::runtime::Runtime;
+use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::internal::widgets::picture::Picture;
 use serde_json::json;
 
 use crate::support;
+use crate::tui::paint::{act, finish_page};
 
 mod scores;
 
@@ -164,7 +167,7 @@ fn a_question_is_whole_on_a_small_screen_and_has_no_picture() {
                 let mut parts = beat.say.iter().chain(question(&beat).options.iter().map(|option| &option.text));
                 assert!(parts.all(|part| shown.contains(&**part)) && !shown.contains("Ledger"), "{shown}");
             }
-            app.update(Some(Action::PageForward));
+            act(&mut app, Action::PageForward);
         }
     }
 }
@@ -215,7 +218,6 @@ fn the_results_stay_on_screen_and_every_message_says_what_is_saved() {
 }
 
 #[test]
-#[expect(deprecated, reason = "a released function")]
 fn answers_are_hidden_until_the_results_page() {
     let quiz = form(0);
     let right: Vec<usize> = quiz.beats.iter().map(|beat| beat.question.as_ref().expect("a question").right).collect();
@@ -227,42 +229,53 @@ fn answers_are_hidden_until_the_results_page() {
         // The last is answered wrongly, the one before not at all.
         match n {
             4 => {}
-            5 => _ = app.update(Some(Action::Nth((right + 1) % 3))),
-            _ => _ = app.update(Some(Action::Nth(*right))),
+            5 => _ = act(&mut app, Action::Nth((right + 1) % 3)),
+            _ => _ = act(&mut app, Action::Nth(*right)),
         }
         // Screens that would give the answer away are unavailable.
-        for action in [Action::Close, Action::Details, Action::Summary, Action::Cases, Action::Evidence, Action::Kiosk]
+        for action in
+            [Action::Close, Action::Details, Action::Summary, Action::Incidents, Action::SearchAndMap, Action::Autoplay]
         {
-            app.update(Some(action));
-            assert_eq!((app.key_context(), app.overlay, app.is_kiosk()), (KeyContext::Ask, None, false), "{action:?}");
+            act(&mut app, action);
+            assert_eq!(
+                (app.active_key_context(), app.overlay, app.is_autoplaying()),
+                (Context::Question, None, false),
+                "{action:?}"
+            );
         }
-        app.update(Some(Action::PageForward));
+        act(&mut app, Action::PageForward);
     }
     assert_eq!((app.lesson_state().page().kind, app.take_save()), (PageKind::Results, Some(SaveRequest::Quiz)));
     for size in [(60, 18), (80, 24), (120, 40)] {
         insta::assert_snapshot!(format!("result-{}x{}", size.0, size.1), Picture::of(&app, size).text());
     }
     // The following pages show each answer.
-    app.update(Some(Action::PageForward));
-    assert_eq!((app.lesson_state().page().kind, app.lesson_state().progress()), (PageKind::Answer, (2, 7)));
+    act(&mut app, Action::PageForward);
+    assert_eq!(
+        (app.lesson_state().page().kind, app.lesson_state().page_number_and_count()),
+        (PageKind::Answer, (2, 7))
+    );
     // Any key that does not turn the page skips the animation.
-    app.update(None);
-    assert_eq!(app.lesson_state().progress(), (2, 7));
+    finish_page(&mut app);
+    assert_eq!(app.lesson_state().page_number_and_count(), (2, 7));
     assert!(Picture::of(&app, (100, 34)).text().contains("(your answer)"));
     let score = app.lesson_state().score();
     assert_eq!((score.right, score.answered, score.skipped), (4, 5, 1));
     // Turning back during the animation does not reopen a skipped question.
     for _ in 0..4 {
-        app.update(Some(Action::PageForward));
+        act(&mut app, Action::PageForward);
     }
     assert!(app.is_playing_answer() && app.lesson_state().poll().picked.is_none());
-    app.update(Some(Action::PageBack));
+    act(&mut app, Action::PageBack);
     assert_eq!(app.lesson_state().score(), score);
     // The results are now the first page. Restarting asks the questions again.
-    app.update(Some(Action::FirstPage));
+    act(&mut app, Action::FirstPage);
     assert_eq!((app.lesson_state().page().kind, app.take_save()), (PageKind::Results, None));
-    app.update(Some(Action::FirstPage));
-    assert_eq!((app.lesson_state().page().kind, app.lesson_state().progress()), (PageKind::Question, (1, 7)));
+    act(&mut app, Action::FirstPage);
+    assert_eq!(
+        (app.lesson_state().page().kind, app.lesson_state().page_number_and_count()),
+        (PageKind::Question, (1, 7))
+    );
     assert_eq!(app.lesson_state().score().answered, 0);
 }
 

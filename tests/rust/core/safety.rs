@@ -3,22 +3,25 @@
 use std::io::Write;
 use std::process::Stdio;
 
-use retryscope::advise;
 use retryscope::challenge::Challenge;
 use retryscope::model::by_name::Preset;
-use retryscope::model::strategy::KeyPolicy;
 use retryscope::model::{Contract, Scenario};
 use retryscope::search::fix::{NEVER, is_wrong};
 use retryscope::search::safety::{Failure, Trigger};
 use retryscope::search::{Bounds, Exploration, Forbid};
 use retryscope::sim::simulate;
 use retryscope::trace::OutcomeKind;
-use retryscope::tui::app::App;
-use retryscope::tui::keys::Action;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::theme::Appearance;
+use retryscope_core::internal::advise::SpecAdvice;
+use retryscope_core::internal::assumption::crash_hint;
+use retryscope_core::internal::spec::RunSpec;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::keys::Action;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::perform;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::{Value, json};
 
+use crate::compat::challenges::grading::{earlier, start, submit};
 use crate::support::{self, effort};
 
 fn per_run() -> Value {
@@ -51,13 +54,17 @@ fn command(args: &str, file: &Value) -> (i32, Value) {
     (output.status.code().unwrap(), serde_json::from_slice(&output.stdout).unwrap())
 }
 
+fn spec(file: &Value) -> RunSpec {
+    RunSpec::from_scenario(read(file))
+}
+
 fn search_tab(scenario: &Scenario) -> Option<Scenario> {
     let mut app = App::new(scenario, LessonState::built_in(), Appearance::default()).unwrap();
     app.evidence.search.bounds.faults = 2;
-    app.update(Some(Action::Evidence));
+    perform(&mut app, Action::SearchAndMap);
     app.finish_tasks();
-    assert!(app.evidence.search.task.is_whole());
-    app.evidence_scenario()
+    assert!(app.evidence.search.task.is_result_complete());
+    Some(app.evidence.search.failing_run()?.to_scenario())
 }
 
 fn failure(scenario: &Scenario) -> Option<Failure> {
@@ -123,13 +130,13 @@ fn stating_what_the_hint_says_clears_the_failure() {
     for file in effort::sampled(files, 6) {
         let found = failure(&read(&file)).unwrap_or_else(|| panic!("{file}"));
         assert!(matches!(found.trigger, Trigger::Crash(_)), "{file}");
-        let hint = found.hint().expect("a hint");
-        assert!(advise::judge(&read(&file), &NEVER).verdict().contains(&hint), "{file}");
+        let hint = crash_hint(&found, &spec(&file)).expect("a hint");
+        assert!(SpecAdvice::judge(&spec(&file), &NEVER).verdict_lines().join(" ").contains(&hint), "{file}");
         let stated = with(file["strategy"].clone(), "crash", stated_crash(&hint));
         let stated = read(&with(file.clone(), "strategy", stated));
         assert_eq!(failure(&stated), None, "{file}");
-        let advice = advise::judge(&stated, &NEVER);
-        assert!(advice.is_safe(), "{file}: {}", advice.verdict());
+        let advice = SpecAdvice::judge(&RunSpec::from_scenario(stated), &NEVER);
+        assert!(advice.results().is_safe(), "{file}: {:?}", advice.verdict_lines());
     }
 }
 
@@ -194,23 +201,20 @@ fn a_narrower_question_gets_no_extra_runs() {
 }
 
 #[test]
-#[expect(deprecated, reason = "a released function")]
-fn a_prevention_does_not_keep_a_key_that_a_crash_loses() {
+fn the_fix_does_not_keep_a_key_that_a_crash_loses() {
     let strategy = json!({"key": "per-run", "maxAttempts": 1});
     let run = read(&json!({"strategy": strategy, "fault": "lost-ack"}));
     assert_eq!(simulate(&run).unwrap().worst(), OutcomeKind::FalseFailure);
-    let found = advise::prevent::prevent(&run, &NEVER).expect("a change");
-    assert_eq!(found.run.scenario().strategy.key, KeyPolicy::PerIntent, "{:?}", found.changes);
+    let fixed = SpecAdvice::advise(&RunSpec::from_scenario(run), &NEVER).recommended_spec();
+    assert!(fixed.key_source().pin_options().is_some(), "{fixed:?}");
 }
 
 #[test]
-#[expect(deprecated, reason = "a released function")]
 fn a_fix_it_challenge_needs_a_key_that_survives_a_crash() {
-    let built_in = Challenge::built_in().into_iter().find(|challenge| &*challenge.name == "Fix naive retry");
     // A user's own challenge has no rewording.
-    let challenge = Challenge { name: retryscope::model::Text::new("Mine"), ..built_in.expect("a challenge") };
+    let challenge = Challenge { name: retryscope::model::Text::new("Mine"), ..earlier("Fix naive retry") };
     let grade = |strategy: &Value| {
-        challenge.judge_all(&Scenario { strategy: read(&file(strategy)).strategy, ..challenge.start() })
+        submit(&challenge, &Scenario { strategy: read(&file(strategy)).strategy, ..start(&challenge) })
     };
     let lost = grade(&per_run());
     assert!(lost.score.is_none() && lost.told.contains("restarts with a new key"), "{}", lost.told);

@@ -8,15 +8,17 @@ use retryscope::model::fault::{MessageDelivery, Outage, OutageResponse, RequestD
 use retryscope::model::strategy::{Attempts, Backoff};
 use retryscope::model::{Contract, Fault, FaultPlan, Participants, Scenario, SimDuration, Strategy, Time, json};
 use retryscope::search::bounds::OUTAGES;
-use retryscope::search::explore::{Counts, Exploration, Findings, estimate, every_plan, is_affordable};
-use retryscope::search::fix::{NEVER, sweep};
+use retryscope::search::explore::{Counts, Exploration, Findings, every_plan};
+use retryscope::search::fix::{NEVER, SweepResult};
 use retryscope::search::instants::{Sweep, TimeRange, same_shape};
-use retryscope::search::odds::{USUAL_CUT, odds_in_time};
+use retryscope::search::odds::USUAL_CUT;
 use retryscope::search::{Bounds, Chances, Delays, FaultKind, Forbid};
 use retryscope::sim::{Simulator, simulate};
 use retryscope::trace::{Event, EventKind, OutcomeKind, Tally};
+use retryscope_core::internal::search::{SweepUntil, highest_estimate, run_plans};
 
 use crate::support::effort;
+use crate::support::spec_of;
 
 /// One brute-force fault, without its call or lookup number.
 type Entry = (bool, FaultKind, u64);
@@ -144,6 +146,20 @@ fn normalise(plans: BTreeMap<Vec<String>, OutcomeKind>) -> BTreeMap<Vec<String>,
         plan
     };
     plans.into_iter().map(|(plan, kind)| (sorted(plan), kind)).collect()
+}
+
+/// The most work that a search within these bounds can take.
+pub(crate) fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
+    highest_estimate(&spec_of(scenario).participants(), bounds)
+}
+
+fn sweep(
+    scenario: &Scenario,
+    bounds: &Bounds,
+    is_forbidden: fn(OutcomeKind) -> bool,
+    stop: &AtomicBool,
+) -> SweepResult {
+    run_plans(&spec_of(scenario), bounds, is_forbidden, SweepUntil::LastPlan, stop)
 }
 
 #[test]
@@ -470,7 +486,7 @@ fn a_policy_whose_runs_are_too_long_is_not_called_right() {
     let text = r#"{"strategy": {"key": "none", "verify": "look-alike", "maxAttempts": 1000, "timeout": "1ms", "backoff": "0s"},
                    "fault": "none"}"#;
     let swept = sweep(&Scenario::from_json(text).unwrap(), &Bounds::default(), |_| false, &NEVER);
-    assert_eq!((swept.plans, swept.too_long, swept.is_right()), (0, 1, false));
+    assert_eq!((swept.plans, swept.too_long, swept.passes()), (0, 1, false));
 }
 
 /// Interrupts at every step. The search must not claim to be done, and resuming must give the full result.
@@ -570,11 +586,11 @@ fn a_policy_that_hardly_ever_gives_up_is_not_searched_for_hours() {
         let text = format!(r#"{{"strategy": {strategy}, "fault": "none", "contract": "stripe-v1"}}"#);
         Scenario::from_json(&text).unwrap()
     };
-    let is_searched = |attempts| is_affordable(&stubborn(attempts), &Bounds::default());
+    let is_searched = |attempts| spec_of(&stubborn(attempts)).is_affordable(&Bounds::default());
     assert_eq!([3, 10, 100, 1_000].map(is_searched), [true, true, false, false]);
     // Listed delays do not grow with the run.
     let bounds = Bounds { delays: Delays::Listed(vec![SimDuration::secs(90)]), ..Bounds::default() };
-    assert!(is_affordable(&stubborn(100), &bounds));
+    assert!(spec_of(&stubborn(100)).is_affordable(&bounds));
     // Each attempt times out before a response can arrive.
     let hasty = r#"{"strategy": {"key": "per-attempt", "maxAttempts": 1000, "timeout": "2s"}, "fault": "none"}"#;
     let hasty = Scenario::from_json(hasty).unwrap();
@@ -584,9 +600,10 @@ fn a_policy_that_hardly_ever_gives_up_is_not_searched_for_hours() {
     // No attempt gets a response during the outage.
     let patient = r#"{"strategy": {"key": "per-intent", "maxAttempts": 1000}, "fault": "none"}"#;
     let bounds = Bounds { outages: vec![OutageResponse::Nothing], ..bounds };
-    assert!(!is_affordable(&Scenario::from_json(patient).unwrap(), &bounds));
+    assert!(!spec_of(&Scenario::from_json(patient).unwrap()).is_affordable(&bounds));
 
-    let odds = odds_in_time(&stubborn(1_000), &Chances::default(), USUAL_CUT, &AtomicBool::new(false));
+    let odds =
+        spec_of(&stubborn(1_000)).odds_within_work_limit(&Chances::default(), USUAL_CUT, &AtomicBool::new(false));
     let odds = odds.unwrap().unwrap();
     assert!(odds.error < 0.01 && odds.of(OutcomeKind::Right) > 0.98, "{odds:?}");
 }

@@ -1,14 +1,13 @@
 //! Descriptions of presets and settings, narration of rare events, and explanations of charges.
-#![expect(deprecated, reason = "the released explainer keeps working")]
 
 use std::fmt::Write as _;
 
 use retryscope::model::by_name::Preset;
 use retryscope::model::{Contract, Fault, Scenario, Strategy, Time};
 use retryscope::sim::simulate;
-use retryscope::trace::cause::{chain, why_again};
+use retryscope::trace::Trace;
 use retryscope::trace::story::sentence;
-use retryscope::trace::{ChargeId, Snapshot, Trace};
+use retryscope_screen::internal::screens::why::state::Why;
 
 /// Defaults to naive retry without a fault.
 fn scenario(members: &str) -> Scenario {
@@ -279,14 +278,23 @@ fn rare_events_are_narrated() {
     );
 }
 
+fn causes_at(trace: &Trace, at: Time) -> String {
+    Why::new(trace, at).links.into_iter().map(|link| link.sentence).collect::<Vec<_>>().join("\n")
+}
+
+fn causes_of_last_charge(members: &str) -> String {
+    let trace = run(members);
+    causes_at(&trace, trace.end())
+}
+
 #[test]
 fn explanations_do_not_reveal_the_future() {
     let trace = run(r#""strategy": "verify-then-retry", "fault": "late-commit""#);
-    let early = |charge| chain(&trace, ChargeId::from_index(charge), Time::from_ms(37_000));
-    let told: String = early(0).into_iter().map(|link| link.sentence).collect();
-    assert!(told.contains("was still in flight, and a lookup cannot see a future commit"), "{told}");
-    assert!(!told.contains("01:30"), "{told}");
-    assert_eq!(early(1), [], "the second charge has not been made yet");
+
+    let early = causes_at(&trace, Time::from_ms(37_000));
+
+    assert!(causes_at(&trace, trace.end()).contains("ch_2"));
+    assert!(!early.contains("ch_2") && !early.contains("01:30"), "{early}");
 }
 
 #[test]
@@ -399,12 +407,6 @@ fn the_last_charge_is_explained() {
     );
 }
 
-fn causes_of_last_charge(members: &str) -> String {
-    let trace = run(members);
-    let last = ChargeId::from_index(u32::try_from(trace.ledger().len() - 1).unwrap());
-    chain(&trace, last, trace.end()).into_iter().map(|link| link.sentence).collect::<Vec<_>>().join("\n")
-}
-
 #[test]
 fn only_a_key_that_was_recorded_can_expire() {
     let under = |fault: &str| {
@@ -440,10 +442,7 @@ fn a_duplicate_is_explained_in_one_sentence() {
             // Two tasks with one charge each.
             (r#""others": [{"startsAt": "1m", "task": {"id": "b", "tool": "t", "args": {}}}]"#, "!Why"),
         ],
-        |members| {
-            let trace = run(members);
-            why_again(&trace, &Snapshot::at(&trace, trace.end())).unwrap_or_default()
-        },
+        causes_of_last_charge,
     );
 }
 

@@ -1,6 +1,6 @@
 //! The safety check tries the events that a file's own choices are about, and every report names those choices.
 
-use retryscope::search::safety::Trigger;
+use retryscope::search::safety::{ExtraRuns, Trigger};
 use retryscope::search::{Bounds, Forbid};
 use retryscope::trace::OutcomeKind;
 use retryscope_core::internal::coverage;
@@ -11,6 +11,10 @@ use crate::support::run_on_file;
 
 fn bounds() -> Bounds {
     Bounds { calls: 2, faults: 1, ..Bounds::default() }
+}
+
+fn untested(spec: &RunSpec, bounds: &Bounds) -> String {
+    coverage::describe_untested(spec, bounds, &ExtraRuns::of_spec(spec, bounds))
 }
 
 fn spec(mut file: Value) -> RunSpec {
@@ -73,14 +77,12 @@ fn the_check_claims_only_what_it_tried() {
     );
 
     let rejected = spec(json!({ "strategy": { "key": "pinned" }, "whatIf": ["rejected"] }));
-    assert!(!tried(&rejected).contains("crash") && rejected.describe_untested(&bounds()).contains(", crashes,"));
+    assert!(!tried(&rejected).contains("crash") && untested(&rejected, &bounds()).contains(", crashes,"));
 
     let hashed = spec(json!({ "strategy": { "key": "hashed" } }));
     assert!(tried(&hashed).contains("; a reworded retry; a second operation;"));
     let narrow = Bounds { faults: 0, ..bounds() };
-    assert!(
-        ["reworded retries", "a second operation"].iter().all(|name| hashed.describe_untested(&narrow).contains(name))
-    );
+    assert!(["reworded retries", "a second operation"].iter().all(|name| untested(&hashed, &narrow).contains(name)));
 }
 
 #[test]

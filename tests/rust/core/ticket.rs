@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use insta::assert_snapshot;
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
-use retryscope::advise::{self, Advice, Remedy, default_scenario};
+use retryscope::advise::{Advice, Remedy, default_scenario};
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::contract::{InProgress, ReadPath};
 use retryscope::model::strategy::KeyPolicy;
@@ -139,7 +139,7 @@ fn without_search(run: &RunSpec, stand_in: &Advice) -> SpecAdvice {
 }
 
 fn unsafe_result() -> Advice {
-    advise::judge(&default_scenario(Contract::default()), &NEVER)
+    SpecAdvice::judge(&RunSpec::from_scenario(default_scenario(Contract::default())), &NEVER).into_advice()
 }
 
 #[test]

@@ -7,12 +7,13 @@ use retryscope::sim::{Simulator, simulate};
 use retryscope::trace::story::{Actor, who};
 use retryscope::trace::world::{Activity, Attempt, AttemptEnd, LookupEnd};
 use retryscope::trace::{
-    EventKind, Expiry, IdlePeriods, MessageId, Observed, OutcomeKind, Payload, Recorder, Refusal, Report, Response,
-    Snapshot, Trace, divergence, first_divergence,
+    EventKind, Expiry, MessageId, Observed, OutcomeKind, Payload, Recorder, Refusal, Report, Response, Snapshot, Trace,
+    divergence, first_divergence,
 };
 use serde_json::{Value, json};
 
 use crate::support;
+use crate::support::spec_of;
 
 fn facts(trace: &Trace) -> Value {
     let tally = trace.tally();
@@ -343,7 +344,10 @@ fn a_lost_message_never_arrives() {
 fn counting_agrees_with_the_trace() {
     let mut simulator = Simulator::default();
     for scenario in Scenario::presets() {
-        assert_eq!(simulator.count(&scenario), Ok(simulate(&scenario).unwrap().tally()));
+        assert_eq!(
+            spec_of(&scenario).outcome_with(&mut simulator).map(|(tally, _)| tally),
+            Ok(simulate(&scenario).unwrap().tally())
+        );
     }
 }
 
@@ -794,20 +798,6 @@ fn simultaneous_arrivals_keep_their_sending_order() {
     let trace = naive(&json!({"fault": "none", "others": [{}, {}, {}]}));
     let requests: Vec<usize> = trace.ledger().iter().filter_map(|charge| Some(charge.request?.index())).collect();
     assert_eq!((committed(&trace), requests), (vec![2; 4], vec![0, 1, 2, 3]));
-}
-
-#[test]
-fn the_longest_idle_periods_are_kept() {
-    let mut at = 0;
-    let instants = (0..5_000_u64).map(|n| {
-        at += if n % 100 == 7 { 1_000 + n } else { 1 + n % 50 };
-        Time::from_ms(at)
-    });
-    let longest = IdlePeriods::between(instants).longest_first();
-    let spans: Vec<u64> = longest.iter().take(50).map(|(from, until)| (*until - *from).as_ms()).collect();
-    let right: Vec<u64> = (0..50).map(|n| 1_000 + 4_907 - n * 100).collect();
-    assert_eq!(spans, right);
-    assert!(longest.len() <= 512);
 }
 
 #[test]

@@ -1,8 +1,6 @@
 //! The JSON Lines event log.
 
-use retryscope::trace::Snapshot;
-#[expect(deprecated, reason = "the released explainer keeps working")]
-use retryscope::trace::cause::why_again;
+use retryscope_screen::internal::screens::why::state::Why;
 use serde_json::{Value, json};
 
 use crate::import::harness::{
@@ -57,14 +55,15 @@ fn a_redirect_that_is_followed_at_once_is_no_retry() {
 }
 
 #[test]
-#[expect(deprecated, reason = "the released explainer keeps working")]
 fn redacted_keys_are_not_known_to_be_equal() {
     for key in ["[REDACTED]", "<redacted>", "[Filtered]", "****", "xxxxxxxx", "order-***"] {
         assert_contains(&text(lost_responses(2, key)), &["key not recorded", "contract = keyed (default"]);
     }
     assert_contains(&text(lost_responses(2, "order-xx")), &["same key", "contract.keys = ignored (observed"]);
     let trace = analyze(&lost_responses(2, "***")).run(0).unwrap().trace;
-    assert_contains(&why_again(&trace, &Snapshot::at(&trace, trace.end())).unwrap(), &["same", "key", "known"]);
+    let causes: String = Why::new(&trace, trace.end()).links.into_iter().map(|link| link.sentence).collect();
+    assert_contains(&causes, &["XXX"]);
+    assert!(!causes.contains("***"), "{causes}");
 }
 
 #[test]

@@ -34,7 +34,7 @@ fn each_of_the_16_runs_keeps_its_result() {
     for strategy in ["naive-retry", "verify-then-retry", "new-key-per-attempt", "pinned-intent-key"] {
         for fault in ["none", "lost-ack", "late-commit", "redelivery"] {
             let trace = run(&preset(strategy, fault));
-            let original: Value = serde_json::from_str(&retryscope::report::json::run(&trace)).unwrap();
+            let original: Value = crate::support::run_json(&trace);
             let imported = import_json(otlp::trace(&trace));
             for field in ["charges", "verdict", "outcome", "report", "replays"] {
                 assert_eq!(imported[field], original[field], "{strategy} under {fault}: {field}");

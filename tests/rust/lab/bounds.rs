@@ -6,7 +6,7 @@ use std::thread;
 use std::time::Duration;
 
 use retryscope::lab::Lab;
-use retryscope::lab::api::BODY_BYTES_MAX;
+use retryscope_tools::internal::lab::BODY_BYTES_MAX;
 
 use crate::lab::service::{ACME, pay};
 use crate::lab::sockets::{charges, connect, exchange, open, request, setup};

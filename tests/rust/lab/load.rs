@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use retryscope::lab::Lab;
 use retryscope::lab::engine::{CallHooks, Engine, LossMode, Setup};
+use retryscope::lab::options::Options;
 use retryscope::lab::scale::scaled;
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::Keys;
@@ -30,7 +31,7 @@ fn setup(fault: &str, contract: Contract) -> Setup {
 }
 
 fn open(setup: Setup) -> Lab {
-    Lab::open(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, None).expect("a free port")
+    Lab::open_with(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, None, Options::default()).expect("a free port")
 }
 
 fn connect(address: SocketAddr) -> TcpStream {
@@ -117,7 +118,7 @@ fn keyed_clients_are_charged_once_each_despite_lost_responses() {
                 });
             }
         });
-        lab.engine.finish(lab.engine.run());
+        lab.engine.finish(lab.engine.run_number());
         let sent = sent.into_inner();
         let promised = match contract.keys {
             Keys::Stored | Keys::Required => clients,
@@ -192,7 +193,7 @@ fn large_heads_from_many_are_refused_and_others_are_served() {
 #[ignore = "slow: it stores keys and arguments up to their limits"]
 fn distinct_keys_and_arguments_are_bounded() {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
-    let engine = Engine::new(setup("none", Contract::default()));
+    let engine = Engine::with_options(setup("none", Contract::default()), Options::default());
     let asked = |n: usize, args: Args| {
         let came = runtime.block_on(engine.charge(Some(&format!("{n:0>250}")), args, CallHooks::default()));
         matches!(came, Ok(Some(_)))

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use retryscope::lab::Lab;
 use retryscope::lab::engine::{LossMode, Setup};
-use retryscope::lab::mcp::server::HANDSHAKE_VERSIONS;
 use retryscope::lab::mcp::{Annotations, Errors};
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::{Keys, ReadPath, Retention};
 use retryscope::model::{Contract, Text, Time};
 use retryscope::sim::live::FaultSchedule;
 use retryscope::trace::{Belief, Delivery, Notice, Payload, Snapshot};
+use retryscope_tools::internal::lab::HANDSHAKE_VERSIONS;
 use serde_json::{Value, json};
 
 use crate::lab::sockets::{charged_each, charges, open, setup, until};

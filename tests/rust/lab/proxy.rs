@@ -70,7 +70,8 @@ fn keyed_by(key: Option<&str>, shop: SocketAddr, pattern: &str, count: Option<Co
     let address = format!("http://{shop}/api").parse().expect("an address");
     let struck: Vec<Pattern> = vec![pattern.parse().expect("a pattern")];
     let upstream = Upstream { address, struck, count, key: key.map(str::to_owned) };
-    Lab::open(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, Some(upstream)).expect("a free port")
+    Lab::open_with(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, Some(upstream), Options::default())
+        .expect("a free port")
 }
 
 fn order(lab: &Lab, key: Option<&str>) -> std::io::Result<Answer> {

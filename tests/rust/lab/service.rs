@@ -295,7 +295,7 @@ fn service_faults_map_to_http_statuses() {
         let response = pay(&lab, None, ACME);
         assert_eq!((response.status, charges(&lab)), (status, made), "{fault}");
         assert_eq!(response.head.contains("retry-after: 20"), fault == "rate-limited", "{fault}");
-        lab.engine.finish(lab.engine.run());
+        lab.engine.finish(lab.engine.run_number());
         let in_the_end = if fault == "redelivery" { 2 } else { made };
         assert_eq!(charges(&lab), in_the_end, "{fault}: in the end");
     }
@@ -326,7 +326,7 @@ fn concurrent_clients_get_the_contracts_guarantee() {
                     scope.spawn(|| if keyed { vendors::pay_anywhere(&lab, "one") } else { pay(&lab, None, ACME) });
                 }
             });
-            lab.engine.finish(lab.engine.run());
+            lab.engine.finish(lab.engine.run_number());
             let made = charges(&lab);
             let output = promised(&contract, CLIENTS, keyed);
             assert!(output.contains(&made), "{} keyed={keyed}: {made}, promised {output:?}", contract.name);
@@ -383,7 +383,7 @@ fn requests_after_the_end_of_a_run_are_refused() {
     let mut waits = connect(&lab);
     waits.write_all(&request("POST", "/charges", "", ACME)).unwrap();
     until(&lab, |lab| charges(lab) == 1);
-    lab.engine.finish(lab.engine.run());
+    lab.engine.finish(lab.engine.run_number());
     let refused = pay(&lab, None, ACME);
     assert_eq!((refused.status, charges(&lab)), (507, 1), "{}", refused.body);
     assert_eq!(exchange(&lab, &request("GET", "/charges", "", "")).unwrap().body["count"], 1);

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use retryscope::lab::Lab;
 use retryscope::lab::engine::Setup;
+use retryscope::lab::options::Options;
 use retryscope::model::scenario::Network;
 use retryscope::model::{Scenario, SimDuration, Strategy};
 use retryscope_tools::internal::lab::root_certificate;
@@ -27,7 +28,7 @@ pub(crate) fn setup(fault: &str) -> Setup {
 }
 
 pub(crate) fn open(setup: Setup) -> Lab {
-    Lab::open(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, None).expect("a free port")
+    Lab::open_with(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, None, Options::default()).expect("a free port")
 }
 
 pub(crate) fn charges(lab: &Lab) -> usize {

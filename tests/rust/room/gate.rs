@@ -4,16 +4,16 @@ use std::time::Duration;
 
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
-use retryscope::tui::ControlFlow;
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::ballot::{Ballot, Phones, Question};
-use retryscope::tui::lesson::{LessonState, Page, PageKind};
-use retryscope::tui::theme::Appearance;
 use retryscope_screen::internal::app::broadcast::host_workshop;
 use retryscope_screen::internal::app::player::enable_animation;
 use retryscope_screen::internal::app::workshop::WorkshopServer;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::keys::ControlFlow;
+use retryscope_screen::internal::lesson::state::{LessonState, Page, PageKind};
+use retryscope_screen::internal::lesson::voting::{Ballot, Phones, Question};
 use retryscope_screen::internal::lesson::workshop::Broadcast;
 use retryscope_screen::internal::screens::challenges::audience::Audience;
+use retryscope_screen::internal::theme::Appearance;
 use retryscope_screen::internal::timed_key;
 
 use super::screen;
@@ -61,7 +61,10 @@ impl WorkshopServer for NoServer {
 
     fn forget_rounds(&mut self, _: std::ops::Range<u32>) {}
 
-    fn open_seats(&mut self, _: &retryscope::tui::challenges::Challenges) -> Result<Audience, String> {
+    fn open_seats(
+        &mut self,
+        _: &retryscope_screen::internal::screens::challenges::state::Challenges,
+    ) -> Result<Audience, String> {
         Ok(Audience::new(String::new(), "", Vec::new))
     }
 }
@@ -184,7 +187,7 @@ impl Start {
     fn all() -> Vec<Self> {
         let mut lesson = built_in_lesson();
         let mut questions = 0;
-        while lesson.forward() {
+        while lesson.turn_to_next_page() {
             questions += usize::from(lesson.page().kind == PageKind::Question);
         }
         let quizzes = [0, 3].into_iter().flat_map(|row| (0..6).map(move |passed| Self::Quiz(row, passed)));
@@ -201,7 +204,7 @@ impl Start {
             }
         }
         host.tap("+");
-        assert!(host.is_on_question() && host.app.lesson_state().poll().voted() == 1, "{self:?}");
+        assert!(host.is_on_question() && host.app.lesson_state().poll().turnout_this_round() == 1, "{self:?}");
         host
     }
 }
@@ -209,11 +212,10 @@ impl Start {
 /// Presses keys until the question is left in a permitted way, and fails if it is left in any other.
 ///
 /// Its answer can only be shown by another page or place, by its own clock, or by the speaker's note.
-#[expect(deprecated, reason = "a released function")]
 fn check_question_is_kept(start: Start, strokes: &[(String, Timing)]) {
     let mut host = start.open();
     let question = host.page();
-    let moment = host.app.at();
+    let moment = host.app.clock_time();
     let title = host.app.lesson_state().lesson.title.clone();
     let is_quiz = matches!(start, Start::Quiz(..));
 
@@ -233,8 +235,8 @@ fn check_question_is_kept(start: Start, strokes: &[(String, Timing)]) {
             let is_kept = flow == ControlFlow::Continue
                 && is_same_part
                 && host.page() == question
-                && app.at() <= moment
-                && !app.is_kiosk()
+                && app.clock_time() <= moment
+                && !app.is_autoplaying()
                 && !(app.notes && app.presenter_notes().note.is_some());
             if is_kept {
                 continue;
@@ -261,7 +263,8 @@ fn check_votes_are_kept(start: Start, strokes: &[(String, Timing)]) {
             let may_confirm = host.is_asking() && (index == 0 || matches!(timing, Timing::Burst(_)));
             let has_quit = host.press(name, pause) != ControlFlow::Continue;
             let lesson = host.app.lesson_state();
-            let is_cleared = lesson.lesson.title == title && lesson.items().all(|(.., poll)| poll.is_unanswered());
+            let is_cleared =
+                lesson.lesson.title == title && lesson.questions_with_polls().all(|(.., poll)| poll.is_unanswered());
             if has_quit || is_cleared {
                 return assert!(may_confirm, "{start:?} {strokes:?}: at press {index} of {name}");
             }
@@ -387,9 +390,11 @@ fn leaving_an_edited_run_or_an_answered_quiz_takes_a_second_press() {
 
         let mut host = Host::alone();
         host.tap(&format!("m {} Enter 1 {name}", "↓ ".repeat(7)));
-        assert!(host.shows("leave the quiz and discard its answers") && host.app.lesson_state().is_quiz());
+        assert!(
+            host.shows("leave the quiz and discard its answers") && host.app.lesson_state().is_quiz_hiding_answers()
+        );
         host.tap(name);
-        assert!(!host.app.lesson_state().is_quiz());
+        assert!(!host.app.lesson_state().is_quiz_hiding_answers());
     }
 }
 
@@ -482,7 +487,7 @@ fn under_the_lock_the_vertical_arrows_turn_a_question_and_keep_its_votes() {
 
         host.tap(back);
         assert_eq!(host.page(), question, "{arrow}");
-        assert_eq!(host.app.lesson_state().poll().voted(), 1, "{arrow}");
+        assert_eq!(host.app.lesson_state().poll().turnout_this_round(), 1, "{arrow}");
     }
 }
 

@@ -10,17 +10,18 @@ use retryscope::export::page;
 use retryscope::internal::{number_questions, offer_lesson};
 use retryscope::lesson::Talk;
 use retryscope::room::Room;
-use retryscope::tui::app::App;
-use retryscope::tui::ballot::{Ballot as _, Phones};
-use retryscope::tui::choice::StepDirection;
-use retryscope::tui::keys::Action;
-use retryscope::tui::lesson::{LessonState, PageKind};
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::keys::Action;
+use retryscope_screen::internal::keys::step::StepDirection;
+use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
 use retryscope_screen::internal::lesson::voting::announce_handout;
+use retryscope_screen::internal::lesson::voting::{Ballot as _, Phones};
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::{Phone, Response, room};
 use crate::support::effort::is_thorough;
+use crate::tui::paint::{act, finish_page};
 
 const PATH: &str = "/lesson.html";
 
@@ -40,12 +41,12 @@ impl Session {
         number_questions(&room, app.lesson_state());
         app.open_room(phones);
         // The first key closes the join screen.
-        app.update(Some(Action::PageForward));
+        act(&mut app, Action::PageForward);
         Self { app, phone: Phone::joined(room.address()), room }
     }
 
     fn press(&mut self, action: Action) {
-        self.app.update(Some(action));
+        act(&mut self.app, action);
         if self.app.lesson_state().page().kind == PageKind::Question {
             self.app.advance(Duration::from_secs(60));
         }
@@ -139,7 +140,7 @@ fn a_lesson_without_a_summary_is_offered_on_its_last_page_as_export_writes_it() 
 #[test]
 fn a_quiz_offers_nothing_on_any_page() {
     let mut session = Session::new(LessonState::quiz(LessonState::built_in().lesson));
-    while session.app.lesson_state().is_quiz() || !session.app.lesson_state().is_at_end() {
+    while session.app.lesson_state().is_quiz_hiding_answers() || !session.app.lesson_state().is_at_end() {
         session.assert_nothing_is_offered();
         session.press(Action::PageForward);
     }
@@ -198,7 +199,7 @@ fn two_hundred_downloads_lose_no_vote_and_do_not_stall_the_talk() {
     session.press(Action::PageForward);
     assert_eq!(session.app.lesson_state().page().kind, PageKind::Answer);
     assert_eq!(session.room.votes(question, 2), [51, 50]);
-    assert_eq!(usize::try_from(session.app.lesson_state().poll().voted()), Ok(VOTERS + 1));
+    assert_eq!(usize::try_from(session.app.lesson_state().poll().turnout_this_round()), Ok(VOTERS + 1));
 
     for mut stream in streams {
         let mut rest = String::new();
@@ -228,15 +229,15 @@ fn the_page_that_ends_a_talk_announces_the_file_only_once_it_is_ready() {
             let mut phones = Phones::new(room(), String::new(), "");
             let export = announce_handout(&mut phones);
             app.open_room(phones);
-            app.update(Some(Action::PageForward));
+            act(&mut app, Action::PageForward);
             assert_eq!(notice(&app), None);
-            app.update(Some(Action::End));
+            act(&mut app, Action::End);
             assert_eq!(notice(&app), Some(PREPARING));
 
             // The page changes without a key press, and then the program is idle.
             export.set(is_ready).expect("the first result");
-            app.advance(app.wake().expect("a timer"));
-            assert_eq!((notice(&app), app.wake()), (last_notice, None));
+            app.advance(app.time_to_next_advance().expect("a timer"));
+            assert_eq!((notice(&app), app.time_to_next_advance()), (last_notice, None));
         }
     }
 }
@@ -245,7 +246,7 @@ fn the_page_that_ends_a_talk_announces_the_file_only_once_it_is_ready() {
 fn phones_can_get_the_file_as_soon_as_the_projector_announces_it() {
     let mut session = Session::new(own_lesson(&[text_page("Hello"), text_page("Thanks")]));
     session.press(Action::End);
-    while let Some(wait) = session.app.wake() {
+    while let Some(wait) = session.app.time_to_next_advance() {
         thread::sleep(wait);
         session.app.advance(wait);
     }
@@ -264,7 +265,7 @@ fn a_phone_gets_the_number_and_the_premise_of_each_quiz_question_and_its_result(
     assert_eq!(session.state(), json!({ "question": null }));
     for (beat, number) in quiz.beats.iter().zip(1..) {
         session.press(Action::PageForward);
-        session.app.update(None);
+        finish_page(&mut session.app);
         assert_eq!(session.state()["result"]["premise"], json!(beat.say));
         assert_eq!(session.state()["result"]["quiz"], json!({ "number": number, "of": 6 }));
     }

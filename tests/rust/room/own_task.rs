@@ -9,17 +9,17 @@ use proptest::test_runner::{RngAlgorithm, TestRng};
 use regex_lite::Regex;
 use retryscope::lesson::Talk;
 use retryscope::model::Task;
-use retryscope::tui::app::App;
-use retryscope::tui::ballot::Phones;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::notes_view;
-use retryscope::tui::theme::{Appearance, Theme};
 use retryscope_core::internal::advise::questions_on_screen;
 use retryscope_core::internal::lesson::full_text_with_rewording;
+use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::app::broadcast::host_workshop;
 use retryscope_screen::internal::app::seat::{Seat, SeatInput, SeatTemplate};
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::lesson::voting::Phones;
 use retryscope_screen::internal::runs::task::{Job, Spawner};
 use retryscope_screen::internal::screens::challenges::audience::Standing;
+use retryscope_screen::internal::terminal::notes_window;
+use retryscope_screen::internal::theme::{Appearance, Theme};
 use serde_json::{Value, json};
 
 use super::gate::NoServer;
@@ -135,7 +135,7 @@ fn no_page_or_note_mentions_payments() {
             return;
         }
         mentions.read_projector(app);
-        for (_, line) in notes_view::lines(Some(&app.presenter_notes()), 200) {
+        for (_, line) in notes_window::lines(Some(&app.presenter_notes()), 200) {
             mentions.read(&line);
         }
         // Each phone gets the feedback on its own choice.

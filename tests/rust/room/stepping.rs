@@ -10,16 +10,16 @@ use std::time::Duration;
 
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::ballot::{Ballot, Phones, Question, Reveal};
-use retryscope::tui::challenges::Challenges;
-use retryscope::tui::lesson::{LessonState, Page, PageKind};
-use retryscope::tui::theme::Appearance;
 use retryscope_screen::internal::app::broadcast::{current_still_id, host_workshop};
 use retryscope_screen::internal::app::player::enable_animation;
 use retryscope_screen::internal::app::workshop::WorkshopServer;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::lesson::state::{LessonState, Page, PageKind};
+use retryscope_screen::internal::lesson::voting::{Ballot, Phones, Question, Reveal};
 use retryscope_screen::internal::lesson::workshop::Broadcast;
 use retryscope_screen::internal::screens::challenges::audience::Audience;
+use retryscope_screen::internal::screens::challenges::state::Challenges;
+use retryscope_screen::internal::theme::Appearance;
 use retryscope_screen::internal::timed_key;
 
 use crate::support::effort;
@@ -208,7 +208,7 @@ impl Speaker {
     /// A summary has no clock but that of its progress bar.
     fn clock(&self) -> String {
         if self.app.screen != Screen::Summary {
-            return format!("{:?}", self.app.at());
+            return format!("{:?}", self.app.clock_time());
         }
         let progress_bar = self.screen().lines().rfind(|line| line.contains('●'));
         progress_bar.and_then(|bar| bar.split_whitespace().next()).unwrap_or_default().to_owned()
@@ -364,7 +364,7 @@ fn no_step_shows_an_answer_on_the_projector_or_on_a_phone() {
             speaker.press_after(wait, name);
 
             assert_eq!(speaker.page(), question, "{}", speaker.report());
-            assert!(speaker.app.at() <= asked_at, "{}", speaker.report());
+            assert!(speaker.app.clock_time() <= asked_at, "{}", speaker.report());
             assert!(!speaker.app.shows_future(), "{}", speaker.report());
             assert!(!speaker.screen().contains("The answer is"), "{}", speaker.report());
             assert_eq!(*speaker.phone.answer.borrow(), None, "{}", speaker.report());

@@ -7,16 +7,18 @@ use std::time::Duration;
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use retryscope::internal::{offer_lesson, open_workshop};
 use retryscope::lesson::Talk;
-use retryscope::tui::app::{App, SaveRequest};
-use retryscope::tui::ballot::Phones;
-use retryscope::tui::lesson::{LessonState, PageKind};
-use retryscope::tui::runtime::Runtime;
-use retryscope::tui::theme::Appearance;
-use retryscope::tui::{ControlFlow, Program as _};
+use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::app::player::enable_animation;
 use retryscope_screen::internal::app::quizzes::unsaved_quizzes;
 use retryscope_screen::internal::app::role::start_hosting;
+use retryscope_screen::internal::keys::ControlFlow;
+use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
+use retryscope_screen::internal::lesson::voting::Phones;
 use retryscope_screen::internal::screens::challenges::audience::Audience;
+use retryscope_screen::internal::screens::reply::SaveRequest;
+use retryscope_screen::internal::terminal::Program as _;
+use retryscope_screen::internal::terminal::runtime::Runtime;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::seats::Browser;
@@ -252,7 +254,7 @@ fn a_phone_gets_a_still_of_every_stop_and_nothing_before_the_projector() {
         let lesson = room.app.lesson_state();
         let sent = letters(still["section"].as_str().unwrap());
         let is_finished = id.ends_with("end");
-        assert!(id.starts_with(&format!("{}-", lesson.progress().0)));
+        assert!(id.starts_with(&format!("{}-", lesson.page_number_and_count().0)));
         assert!(room.app.presenter_notes().note.is_none_or(|note| !sent.contains(&letters(&note))), "{id}");
         assert_eq!(state["result"].is_object(), is_finished && lesson.page().kind == PageKind::Answer, "{id}");
 

@@ -3,11 +3,11 @@
 use retryscope::advise::default_scenario;
 use retryscope::lesson;
 use retryscope::model::Contract;
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::theme::Appearance;
 
 use crate::tui::paint::{open_file, opened, paint, press, screen, text, words};
 
@@ -100,14 +100,14 @@ fn going_back_from_the_preview_restores_the_advice_and_the_answers() {
         press(&mut app, answers);
         press(&mut app, "=");
         let own_advice = flat(&mut app, (120, 40));
-        let own_answers = app.advising().unwrap().scenario().clone();
+        let own_answers = app.advice_state().unwrap().scenario().clone();
         press(&mut app, "=");
         assert!(flat(&mut app, (120, 40)).contains("Preview with the fix"), "{}", screen(&app));
 
         press(&mut app, back);
 
         assert_eq!(words(&text(&paint(&app, (120, 40)))), own_advice, "no search is needed");
-        assert_eq!(app.advising().unwrap().scenario(), &own_answers);
+        assert_eq!(app.advice_state().unwrap().scenario(), &own_answers);
     }
 }
 
@@ -232,7 +232,7 @@ fn from_a_quiz_the_advice_starts_from_its_defaults() {
 
     press(&mut app, "m y");
 
-    assert_eq!(app.advising().expect("open").scenario(), &default_scenario(Contract::default()));
+    assert_eq!(app.advice_state().expect("open").scenario(), &default_scenario(Contract::default()));
 }
 
 #[test]

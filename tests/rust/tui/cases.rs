@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 use retryscope::model::{Time, gallery};
-use retryscope::tui::app::Screen;
+use retryscope_screen::internal::app::Screen;
 
 use crate::tui::paint::{opened, paint, part_of_row, press, press_in_vain, press_unchecked, sampled, screen, text};
 
@@ -14,7 +14,7 @@ fn a_case_is_found_by_its_kind_opened_and_left() {
     press(&mut app, "Tab ↓ ↓");
     assert_snapshot!("cases-of-a-kind-80x24", screen(&app));
     press(&mut app, "Enter");
-    assert_eq!((app.screen, app.at()), (Screen::Run, Time::ZERO));
+    assert_eq!((app.screen, app.clock_time()), (Screen::Run, Time::ZERO));
     let name = app.trace().scenario().name.to_string();
     assert_eq!(app.trace().scenario(), &app.grid().scenario(app.grid().chosen));
     press(&mut app, "] ] ] Esc");

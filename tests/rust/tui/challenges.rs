@@ -4,18 +4,20 @@
 use std::time::Duration;
 
 use insta::assert_snapshot;
-use retryscope::challenge::{Challenge, STARTER};
+use retryscope::challenge::Challenge;
 use retryscope::model::Strategy;
 use retryscope::model::strategy::KeyPolicy;
-use retryscope::tui::app::{App, SaveRequest, Screen, StatusMessage};
-use retryscope::tui::challenges::{Challenges, Progress};
-use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_screen::internal;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::frame::input::StatusMessage;
 use retryscope_screen::internal::scenario_to_save;
+use retryscope_screen::internal::screens::challenges::state::{Challenges, Progress};
+use retryscope_screen::internal::screens::reply::SaveRequest;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::json;
 
-use crate::compat::challenges::library::earlier;
+use crate::compat::challenges::grading::earlier;
 use crate::core::challenges::Mark;
 use crate::support::text::{assert_contains, assert_lacks};
 use crate::tui::game::{self, play};
@@ -79,7 +81,7 @@ pub(crate) fn assert_mark(app: &App, expected: Mark) {
 
 /// The number of a built-in challenge in the list.
 fn number_of(name: &str) -> usize {
-    1 + Challenges::default().each().position(|(challenge, _)| &*challenge.name == name).expect(name)
+    1 + Challenges::default().iter_with_status().position(|(challenge, _)| &*challenge.name == name).expect(name)
 }
 
 fn level(name: &str) -> App {
@@ -130,7 +132,7 @@ fn the_list_has_every_challenge() {
 
 #[test]
 fn the_count_of_hidden_challenges_leaves_out_the_headings() {
-    let all = Challenges::default().each().len();
+    let all = Challenges::default().iter_with_status().len();
     for steps in 0..all {
         let mut app = list();
 
@@ -152,7 +154,7 @@ fn outside_a_challenge_every_field_can_be_edited() {
 
     play(&mut app, "Esc i");
 
-    assert!(app.edit().expect("the editor").rows().len() > 40);
+    assert!(app.editor_state().expect("the editor").rows().len() > 40);
 }
 
 #[test]
@@ -173,13 +175,14 @@ fn user_challenges_have_separate_progress() {
     play(&mut app, "deliver lose");
 
     let progress = app.challenges().progress.clone();
-    let done = |own| Challenges::new(own, progress.clone()).each().next().and_then(|(_, done)| done);
+    let done = |own| Challenges::new(own, progress.clone()).iter_with_status().next().and_then(|(_, done)| done);
     assert_eq!(done(vec![earlier(NAIVE_RETRY)]), Some(true));
     assert_eq!(done(Vec::new()), None, "the built-in challenge of that name");
 }
 
 fn wordy_challenge() -> Challenge {
-    let mut file: serde_json::Value = serde_json::from_str(STARTER).expect("JSON");
+    let mut file: serde_json::Value =
+        serde_json::from_str(include_str!("../../data/releases/c728acd9/files/challenge-starter.json")).expect("JSON");
     file["name"] = "name ".repeat(50).into();
     file["ask"] = "word ".repeat(300).into();
     file["hints"] = vec!["A hint."; 6].into();

@@ -5,9 +5,9 @@ use retryscope::model::by_name::Preset as _;
 use retryscope::model::{AgentId, Fault, Scenario, Strategy};
 use retryscope::trace::world::Activity;
 use retryscope::trace::{Report, Snapshot};
-use retryscope::tui::app::App;
-use retryscope::tui::code::Change;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::explain::code::Change;
+use retryscope_screen::internal::theme::Appearance;
 
 use crate::support::generators::any_spec;
 use crate::tui::lesson::{EXPLORE, page_named};

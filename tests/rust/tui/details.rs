@@ -3,8 +3,8 @@
 use insta::assert_snapshot;
 use retryscope::model::{Scenario, Text, json};
 use retryscope::trace::Observed;
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::theme::Appearance;
 
 use crate::tui::lesson::{each_page, is_question, lesson};
 use crate::tui::paint::{at_end, built_in_lesson, case, open, open_file, opened, paint, press, screen, text, words};
@@ -58,7 +58,7 @@ fn the_details_do_not_reveal_an_answer() {
 fn the_details_of_every_other_page_describe_the_fault() {
     each_page(lesson(), |app| {
         if !is_question(app.lesson_state()) {
-            assert!(app.details().iter().any(|(heading, _)| *heading == "Fault"), "{}", screen(app));
+            assert!(app.details().iter().any(|(topic, _)| topic.heading() == "Fault"), "{}", screen(app));
         }
     });
 }

@@ -6,24 +6,28 @@ use insta::assert_snapshot;
 use proptest::prelude::*;
 use retryscope::model::{Scenario, SimDuration, Text, Time, gallery};
 use retryscope::trace::observed::Observed;
-use retryscope::tui::ControlFlow;
-use retryscope::tui::app::{App, SaveRequest, Screen, StatusMessage};
-use retryscope::tui::choice::StepDirection;
-use retryscope::tui::edit::{Edit, RowKind, ValueKind, rows};
-use retryscope::tui::theme::Appearance;
+use retryscope_core::internal::spec::RunSpec;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::frame::input::StatusMessage;
+use retryscope_screen::internal::keys::ControlFlow;
+use retryscope_screen::internal::keys::step::StepDirection;
+use retryscope_screen::internal::screens::editor::state::{Edit, RowKind, ValueKind, rows};
+use retryscope_screen::internal::screens::reply::SaveRequest;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::{Value, json};
 
 use crate::support::generators::times;
+use crate::support::spec_of;
 use crate::tui::lesson::first_question;
 use crate::tui::paint::{app, paint, press, press_in_vain, press_unchecked, screen, text};
 
 fn edited(app: &App) -> &Edit {
-    app.edit().expect("the editor is open")
+    app.editor_state().expect("the editor is open")
 }
 
 /// The chosen row's label, and its value as JSON.
 fn row(app: &App) -> (String, Value) {
-    let row = edited(app).row();
+    let row = edited(app).selected_row();
     (row.label.clone(), row.value.clone().or_else(|| row.default.clone()).unwrap_or_default())
 }
 
@@ -44,11 +48,11 @@ fn open(strategy: &str, fault: &str) -> App {
 #[test]
 fn an_edit_applies_immediately_and_can_be_undone() {
     let mut app = open("naive-retry", "lost-ack");
-    let before = (app.at(), app.trace().scenario().clone());
+    let before = (app.clock_time(), app.trace().scenario().clone());
     go_to(&mut app, "key");
     press(&mut app, "→ →");
     assert_eq!(row(&app), ("key".to_owned(), "per-intent".into()));
-    assert_eq!((app.trace().tally().charges, app.at()), (1, before.0), "the run changes and the clock stays");
+    assert_eq!((app.trace().tally().charges, app.clock_time()), (1, before.0), "the run changes and the clock stays");
     assert_eq!(&*app.trace().scenario().strategy.name, "naive-retry-edited");
     assert_snapshot!("edited-120x40", text(&paint(&app, (120, 40))));
     assert_snapshot!("edited-60x18", text(&paint(&app, (60, 18))));
@@ -165,12 +169,12 @@ fn edits_can_be_saved_and_a_recorded_run_cannot_be_edited() {
     press_unchecked(&mut app, "Ctrl-S");
     assert_eq!(app.take_save(), Some(SaveRequest::Scenario));
     assert_eq!(
-        Scenario::from_json(&json!(edited(&app).scenario()).to_string()).expect("it can be read"),
+        Scenario::from_json(&json!(edited(&app).spec().base_scenario()).to_string()).expect("it can be read"),
         *app.trace().scenario()
     );
     let mut trace = app.trace().clone();
     trace.observe(Observed::whole(Text::new("a file")));
-    let lesson = retryscope::tui::lesson::LessonState::built_in();
+    let lesson = retryscope_screen::internal::lesson::state::LessonState::built_in();
     let mut app = App::showing(trace, lesson, Appearance::default());
     press_in_vain(&mut app, "i");
     assert!(matches!(&app.told, Some(StatusMessage::News(news)) if news.contains("was recorded")));
@@ -200,7 +204,7 @@ fn every_schema_field_has_a_row() {
     let mut names = BTreeSet::new();
     named(&schema, &mut names);
     // Insert every possible object, to reach its nested rows.
-    let first = Edit::new(&Scenario::presets().next().expect("a run"));
+    let first = Edit::from_spec(&spec_of(&Scenario::presets().next().expect("a run")), "");
     let pinned = json!({"strategy": {"key": "pinned"}, "fault": "none"});
     // The editor adds a circumstance as a word. Its details have rows if the file states them.
     let detailed = json!({"whatIf": [
@@ -208,7 +212,7 @@ fn every_schema_field_has_a_row() {
         {"model-rewords": {"retry": {"description": "Bill for March"}}},
         {"person-decides": {"after": "10s"}},
     ]});
-    let mut open: Vec<Value> = vec![json!(first.scenario()), pinned, detailed];
+    let mut open: Vec<Value> = vec![json!(first.spec().base_scenario()), pinned, detailed];
     let mut had = BTreeSet::new();
     for depth in 0..5 {
         let mut next = Vec::new();
@@ -255,29 +259,29 @@ proptest! {
         case in 0_usize..25, edits in proptest::collection::vec((0_u8..6, any::<prop::sample::Index>()), 1..25),
     ) {
         let first = gallery::cases().nth(case).expect("a case").1;
-        let mut edit = Edit::new(&first);
+        let mut edit = Edit::from_spec(&spec_of(&first), "");
         for (deed, target) in edits {
             edit.move_to(target.index(edit.rows().len()));
             match deed {
-                0 | 1 => edit.step(StepDirection::Forward),
-                2 => edit.step(StepDirection::Back),
+                0 | 1 => edit.step_value(StepDirection::Forward),
+                2 => edit.step_value(StepDirection::Back),
                 3 => edit.remove(),
                 4 => _ = if target.index(2) == 1 { edit.redo() } else { edit.undo() },
                 _ => {
                     edit.typed = Some("3".to_owned());
-                    edit.enter();
+                    edit.apply_typed_text();
                     edit.typed = None;
                 }
             }
-            prop_assert_eq!(&Scenario::from_json(&json!(edit.scenario()).to_string()).expect("it can be read"), edit.scenario());
+            prop_assert_eq!(&Scenario::from_json(&json!(edit.spec().base_scenario()).to_string()).expect("it can be read"), edit.spec().base_scenario());
         }
-        let last = edit.scenario().clone();
+        let last = edit.spec().base_scenario().clone();
         while edit.undo() {}
-        prop_assert_eq!(edit.scenario(), &first);
+        prop_assert_eq!(edit.spec().base_scenario(), &first);
         prop_assert!(edit.rows().iter().all(|row| edit.original_value(row).is_none()), "nothing is marked as changed");
         // Redo must reach the last state.
-        prop_assert_eq!(edit.changes(), 0);
-        while edit.scenario() != &last {
+        prop_assert_eq!(edit.change_count(), 0);
+        while edit.spec().base_scenario() != &last {
             prop_assert!(edit.redo(), "it is lost");
         }
     }
@@ -299,7 +303,7 @@ fn typing_clears_the_status_message_and_accepts_pastes() {
     assert_eq!(app.trace().scenario().strategy.timeout, SimDuration::secs(45));
     // Outside text input, a paste is ignored.
     app.paste("q");
-    assert_eq!(app.edit().expect("open").typed, None);
+    assert_eq!(app.editor_state().expect("open").typed, None);
 }
 
 /// The reload goes through the editor's history even if the editor is closed.
@@ -311,11 +315,11 @@ fn reloading_a_run_over_the_event_limit_is_reported() {
         "fault": [{"down": {"from": "0s", "until": "1h", "sees": "nothing"}}], "others": [{}, {}, {}, {}, {}]}"#;
     for keys in ["", "Esc Esc"] {
         press(&mut app, keys);
-        app.reload(Ok(Scenario::from_json(long).expect("a scenario")));
+        app.reload_spec(Ok(RunSpec::from_scenario(Scenario::from_json(long).expect("a scenario"))));
         assert!(app.file_is_wrong && screen(&app).contains("Not shown: "), "{}", screen(&app));
         assert_eq!(app.trace().scenario(), &before);
     }
-    app.reload(Ok(before.clone()));
+    app.reload_spec(Ok(RunSpec::from_scenario(before.clone())));
     assert!(!app.file_is_wrong);
 }
 
@@ -333,13 +337,13 @@ fn the_editor_shows_the_future_after_a_question() {
 #[test]
 fn an_edit_keeps_the_clock_or_clamps_it() {
     let mut app = open("verify-then-retry", "late-commit");
-    let end = app.at();
+    let end = app.clock_time();
     assert_eq!(end, app.trace().end());
     go_to(&mut app, "request");
     press(&mut app, "← ← ← ←");
-    assert!(app.at() <= app.trace().end() && app.at() > Time::ZERO);
+    assert!(app.clock_time() <= app.trace().end() && app.clock_time() > Time::ZERO);
     press(&mut app, "[ [");
-    assert!(app.at() < app.trace().end());
+    assert!(app.clock_time() < app.trace().end());
 }
 
 /// The selector is the only way back to a custom strategy.
@@ -348,7 +352,7 @@ fn a_custom_strategy_stays_listed_while_a_preset_is_edited() {
     let file = r#"{"strategy": {"name": "mine", "key": "none"}, "fault": "lost-ack", "contract": {"name": "ours", "keys": "ignored"}}"#;
     let mine = Scenario::from_json(file).expect("a scenario");
     let mut app = app("naive-retry", "lost-ack", Appearance::default());
-    app.reload(Ok(mine.clone()));
+    app.reload_spec(Ok(RunSpec::from_scenario(mine.clone())));
     press(&mut app, "1 i");
     go_to(&mut app, "timeout");
     let names = |app: &App| app.grid().strategies[4..].iter().map(|one| one.name.to_string()).collect::<Vec<_>>();
@@ -369,7 +373,7 @@ fn cycling_through_presets_returns_to_a_custom_value() {
         "fault": [{"call": 1, "request": {"delay": "77s"}}], "contract": {"name": "ours", "keys": "ignored"}}"#;
     let mine = Scenario::from_json(file).expect("a scenario");
     let mut app = app("naive-retry", "lost-ack", Appearance::default());
-    app.reload(Ok(mine.clone()));
+    app.reload_spec(Ok(RunSpec::from_scenario(mine.clone())));
     press(&mut app, "i");
     for field in ["strategy", "fault", "contract", "request"] {
         go_to(&mut app, field);

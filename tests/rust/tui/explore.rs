@@ -13,14 +13,17 @@ use retryscope::search::map::{Axis, Map, PARAMETERS};
 use retryscope::search::{Bounds, Forbid};
 use retryscope::sim::simulate;
 use retryscope::trace::OutcomeKind;
-use retryscope::tui::app::{App, SaveRequest, Screen};
-use retryscope::tui::maps::Tab;
-use retryscope::tui::maps::heat::current_cell;
-use retryscope::tui::maps::work::AnyTask;
-use retryscope::tui::theme::Appearance;
-use retryscope::tui::view::SIZE_MIN;
+use retryscope_core::internal::spec::RunSpec;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::frame::window::SIZE_MIN;
+use retryscope_screen::internal::keys::Tab;
+use retryscope_screen::internal::runs::task::AnyTask;
+use retryscope_screen::internal::screens::reply::SaveRequest;
+use retryscope_screen::internal::screens::search_map::state::heat::current_cell;
+use retryscope_screen::internal::theme::Appearance;
 
 use crate::support::effort::count;
+use crate::support::finished;
 use crate::tui::paint::{self, app, key, open, opened, paint, row, sampled, screen, text};
 use crate::tui::screens::SIZES;
 
@@ -42,7 +45,7 @@ fn on_map() -> App {
 
 /// Resizes the app and renders it.
 fn at(app: &mut App, (columns, rows): (u16, u16)) -> Buffer {
-    app.resized(Size::new(columns, rows));
+    app.set_terminal_size(Size::new(columns, rows));
     app.finish_tasks();
     paint(app, (columns, rows))
 }
@@ -163,16 +166,16 @@ fn the_counterexample_opens_as_a_run_and_is_still_there_on_return() {
     let mut app = opened();
     app.set_clock(Time::from_ms(37_000));
     press(&mut app, "e");
-    let found = app.evidence.search.counterexample().expect("a counterexample");
+    let found = app.evidence.search.failing_run().map(RunSpec::to_scenario).expect("a counterexample");
     press(&mut app, "Enter");
-    assert_eq!((app.screen, app.at()), (Screen::Run, Time::ZERO));
+    assert_eq!((app.screen, app.clock_time()), (Screen::Run, Time::ZERO));
     assert_eq!(app.trace().scenario(), &found);
     assert_eq!(app.trace().worst(), OutcomeKind::QuietDuplicate);
     assert!(app.grid().faults.contains(&found.fault), "the grid is built around it");
     // The same strategy, contract and network: nothing is searched again.
     app.key(key("e"));
     assert!(!app.evidence.search.task.is_running());
-    assert_eq!(app.evidence.search.counterexample(), Some(found));
+    assert_eq!(app.evidence.search.failing_run().map(RunSpec::to_scenario), Some(found));
     press(&mut app, "Esc");
     assert_eq!(app.screen, Screen::Run);
 }
@@ -184,10 +187,10 @@ fn esc_stops_a_search_first_and_then_goes_back() {
     // With more faults the search takes seconds, and input does not wait for it.
     app.key(key("→"));
     app.key(key("→"));
-    assert!(app.evidence.is_running() && app.wake().is_some());
+    assert!(app.evidence.is_running() && app.time_to_next_advance().is_some());
     app.key(key("Esc"));
     assert_eq!(app.screen, Screen::Evidence);
-    assert!(!app.evidence.is_running() && app.wake().is_none());
+    assert!(!app.evidence.is_running() && app.time_to_next_advance().is_none());
     let screen = screen(&app);
     assert!(screen.contains("stopped at") && screen.contains("Stopped "), "{screen}");
     assert!(!screen.contains(" of 0 plans") && !screen.contains('✓'), "a partial search proves nothing\n{screen}");
@@ -224,7 +227,7 @@ fn an_oversized_search_is_refused() {
     press(&mut app, "→");
     let screen = screen(&app);
     assert!(screen.contains("This search may need more than"), "{screen}");
-    assert!(app.evidence.search.counterexample().is_none(), "{screen}");
+    assert!(app.evidence.search.failing_run().is_none(), "{screen}");
 }
 
 #[test]
@@ -252,7 +255,7 @@ fn saving_advice_waits_for_the_search() {
 #[test]
 fn a_suggested_fix_can_be_applied() {
     let mut app = opened();
-    let is_safe = |app: &App| app.advising()?.told.latest.as_ref().map(|shown| shown.advice.is_safe());
+    let is_safe = |app: &App| app.advice_state()?.told.latest.as_ref().map(|shown| shown.advice.is_safe());
     let mut after = |keys| {
         press(&mut app, keys);
         is_safe(&app)
@@ -263,7 +266,7 @@ fn a_suggested_fix_can_be_applied() {
 #[test]
 fn the_cursor_moves_over_the_map_and_enter_opens_its_run() {
     let mut app = opened();
-    app.resized(Size::new(80, 24));
+    app.set_terminal_size(Size::new(80, 24));
     press(&mut app, "e 2");
     let selected = |app: &mut App| {
         let result = rows_with(app, "the agent reports");
@@ -283,7 +286,7 @@ fn the_cursor_moves_over_the_map_and_enter_opens_its_run() {
     Selected: client timeout 30 s, commit delay 90 s: × 2 charges
     ");
     press(&mut app, "Enter");
-    assert_eq!((app.screen, app.at()), (Screen::Run, Time::ZERO));
+    assert_eq!((app.screen, app.clock_time()), (Screen::Run, Time::ZERO));
     assert!(app.trace().scenario().name.is_empty(), "the marked cell opens the current run");
     press(&mut app, "e ↓ ↓ → Enter");
     assert_eq!(app.trace().scenario().name.as_str(), "client timeout 32 s, commit delay 60 s");
@@ -307,7 +310,7 @@ fn changing_an_axis_recomputes_the_map() {
         let [x, y] = app.evidence.heat.parameters;
         assert_ne!(x, y, "the axes have different parameters");
         let chart = app.evidence.heat.task.latest.as_ref().expect("a map");
-        let trace = simulate(&app.evidence.heat.chosen().expect("a run")).expect("a short run");
+        let trace = simulate(&app.evidence.heat.scenario_at_cursor().expect("a run")).expect("a short run");
         let (column, row) = app.evidence.heat.cursor;
         assert_eq!(chart.cell(column, row).map(|cell| cell.kind), Some(trace.worst()), "{}", PARAMETERS[y].name);
     }
@@ -328,38 +331,6 @@ fn half_cells_double_the_rows_if_colour_is_available() {
     assert_eq!(rows(&app), whole);
 }
 
-#[test]
-#[expect(deprecated, reason = "these are the items under test")]
-#[ignore = "slow: it runs the searches of the deprecated tabs"]
-fn the_removed_tabs_still_compute_for_a_program_that_drives_them() {
-    use retryscope::tui::maps::Evidence;
-    let scenario = scenario("naive-retry", "none");
-    let mut evidence = Evidence { tab: Tab::Odds, ..Evidence::default() };
-    evidence.open(&scenario, Appearance::default());
-    evidence.chance.task.finish();
-    let odds = evidence.chance.rows()[0].odds.flatten().expect("the odds of the scenario's strategy");
-    assert!(odds.of(OutcomeKind::QuietDuplicate) > 0.0);
-
-    evidence.tab = Tab::Policies;
-    evidence.open(&scenario, Appearance::default());
-    while evidence.policy.found().is_none() {
-        std::thread::sleep(Duration::from_millis(10));
-        evidence.policy.task.poll();
-    }
-    let failing = evidence.policy.selected_scenario(&scenario).expect("a run");
-    assert_eq!(simulate(&failing).expect("a short run").worst(), OutcomeKind::QuietDuplicate);
-}
-
-#[test]
-#[ignore = "slow: it waits for a search or a map"]
-fn a_removed_tab_opens_as_the_search() {
-    let mut app = opened();
-    app.evidence.tab = Tab::Policies;
-    press(&mut app, "e");
-    assert_eq!(app.evidence.tab, Tab::Search);
-    assert!(app.evidence.search.counterexample().is_some());
-}
-
 /// Prior charges describe the situation, so switching the contract keeps them.
 #[test]
 #[ignore = "slow: it waits for a search or a map"]
@@ -372,7 +343,7 @@ fn prior_charges_are_kept_under_every_contract() {
     paint::press(&mut app, "y");
     for _ in sampled(Contract::all(), 4) {
         paint::press(&mut app, "p");
-        assert_eq!(app.advising().expect("the questions").scenario().contract.ledger, before);
+        assert_eq!(app.advice_state().expect("the questions").scenario().contract.ledger, before);
     }
 }
 
@@ -390,7 +361,7 @@ fn the_marked_cell_has_the_outcome_of_the_current_run() {
         let worst = simulate(&scenario).expect("a short run").worst();
         for (n, x) in known.iter().enumerate() {
             for y in &known[..n] {
-                let map = Map::new(scenario.clone(), x.clone(), y.clone()).finish();
+                let map = finished(Map::new(scenario.clone(), x.clone(), y.clone()));
                 let label =
                     (scenario.strategy.title(), scenario.fault.name.clone(), x.parameter.name, y.parameter.name);
                 assert_eq!(map.cell(0, 0).map(|cell| cell.kind), Some(worst), "{label:?}");
@@ -435,14 +406,14 @@ fn finer_cells_need_colours() {
 fn the_lesson_resumes_after_the_explore_screen() {
     let mut app = opened();
     press(&mut app, "l → →");
-    let page = app.lesson_state().progress();
+    let page = app.lesson_state().page_number_and_count();
     // It does not matter whether the search has finished.
     app.key(key("e"));
     app.key(key("2"));
     assert_eq!(app.screen, Screen::Evidence);
     press(&mut app, "l");
     assert!(app.lesson().is_some());
-    assert_eq!(app.lesson_state().progress(), page);
+    assert_eq!(app.lesson_state().page_number_and_count(), page);
 }
 
 /// The most consecutive empty rows allowed on a large screen.
@@ -506,20 +477,5 @@ fn findings_do_not_depend_on_chunk_size() {
             while search.advance(pieces, || false) {}
             assert_eq!(search.findings(), &whole, "{strategy} by {pieces}");
         }
-    }
-}
-
-#[test]
-#[expect(deprecated, reason = "this is the item under test")]
-fn risk_does_not_depend_on_chunk_size() {
-    use retryscope::search::risk::Risk;
-    let scenario = scenario("verify-then-retry", "late-commit");
-    let bounds = Bounds { calls: 3, faults: 2, ..Bounds::default() };
-    let new = || Risk::new(scenario.clone(), bounds.clone()).expect("a short run");
-    let whole = new().finish();
-    for steps in [1, 17, 1_000] {
-        let mut turn = new();
-        while turn.advance(steps, || false) {}
-        assert_eq!(turn.moments(), whole, "by {steps}");
     }
 }

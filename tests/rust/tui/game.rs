@@ -6,14 +6,15 @@ use insta::assert_snapshot;
 use ratatui::layout::Size;
 use regex_lite::Regex;
 use retryscope::trace::Snapshot;
-use retryscope::tui::Program as _;
-use retryscope::tui::app::{App, SaveRequest, Screen};
-use retryscope::tui::challenges::{Challenges, Progress};
-use retryscope::tui::keys::KeyContext;
-use retryscope::tui::runtime::Runtime;
-use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_screen::internal;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::keys::Context;
+use retryscope_screen::internal::screens::challenges::state::{Challenges, Progress};
+use retryscope_screen::internal::screens::reply::SaveRequest;
+use retryscope_screen::internal::terminal::Program as _;
+use retryscope_screen::internal::terminal::runtime::Runtime;
+use retryscope_screen::internal::theme::Appearance;
 use retryscope_screen::internal::{game, game_buttons, scenario_to_save};
 
 use crate::support;
@@ -79,7 +80,7 @@ fn key_of(app: &App, step: &str) -> String {
 }
 
 pub(super) fn mark(app: &App, number: usize) -> Option<bool> {
-    app.challenges().each().nth(number - 1).and_then(|(_, mark)| mark)
+    app.challenges().iter_with_status().nth(number - 1).and_then(|(_, mark)| mark)
 }
 
 pub(crate) fn stored(release: &str, name: &str) -> App {
@@ -341,7 +342,7 @@ fn a_claim_needs_a_finished_game_with_a_trick_and_can_be_cancelled() {
     press(&mut app, "=");
     assert!(screen(&app).contains("simulations so far. Esc stops."), "{}", screen(&app));
     play(&mut app, "Esc");
-    assert_eq!((app.key_context(), mark(&app, 14)), (KeyContext::Ladder, None));
+    assert_eq!((app.active_key_context(), mark(&app, 14)), (Context::Game, None));
     play(&mut app, "=");
     assert!(screen(&app).contains("it is impossible") && screen(&app).contains("games with up to 3 tricks"));
     assert_eq!(mark(&app, 14), Some(true));
@@ -349,7 +350,8 @@ fn a_claim_needs_a_finished_game_with_a_trick_and_can_be_cancelled() {
 
 #[test]
 fn the_last_win_leads_to_the_ending() {
-    let names = Challenges::default().each().map(|(challenge, _)| challenge.name.to_string()).collect::<Vec<_>>();
+    let names =
+        Challenges::default().iter_with_status().map(|(challenge, _)| challenge.name.to_string()).collect::<Vec<_>>();
     let former = ["It looks first", "One key for one order", "Beneath the agent"].map(str::to_owned);
     let mut app = app("naive-retry", "none", Appearance::default());
     app.show_challenges(Challenges::new(Vec::new(), names.into_iter().chain(former).map(|key| (key, true)).collect()));
@@ -418,7 +420,7 @@ fn an_earlier_file_keeps_its_rules_and_its_editor() {
     assert!(screen(&app).contains("For the best mark, do it without a late request"), "{}", screen(&app));
     assert_eq!(mark(&app, 1), Some(false));
     play(&mut app, "Tab");
-    assert_eq!((app.trace().tally().charges, app.key_context()), (2, KeyContext::Edit));
+    assert_eq!((app.trace().tally().charges, app.active_key_context()), (2, Context::Edit));
     play(&mut app, "Tab Home deliver lose");
     assert_eq!(mark(&app, 1), Some(true));
 

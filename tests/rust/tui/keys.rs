@@ -1,9 +1,9 @@
 //! Keys across screens: the clock keys, the menu, the help, and hints about keys.
 
 use retryscope::model::Time;
-use retryscope::tui::app::{App, Overlay, Screen};
-use retryscope::tui::keys::KeyContext;
-use retryscope::tui::lesson::PageKind;
+use retryscope_screen::internal::app::{App, Overlay, Screen};
+use retryscope_screen::internal::keys::Context;
+use retryscope_screen::internal::lesson::state::PageKind;
 
 use crate::tui::paint::{
     SIZE, open_at, opened, paint, press, press_in_vain, press_unchecked, row, sampled, screen, secs, text,
@@ -50,12 +50,12 @@ fn angle_brackets_step_the_clock_on_every_screen_that_has_one() {
     for opener in ["", "x", "c", "i", "j 6 Enter", "l", "l Esc End"] {
         let mut app = open_at("verify-then-retry", "late-commit", 20);
         press(&mut app, opener);
-        let start = app.at();
+        let start = app.clock_time();
         let scenario = app.trace().scenario().clone();
         press(&mut app, "<");
         assert_eq!(secs(&app) + 1, start.as_ms() / 1_000, "{opener}");
         press(&mut app, ">");
-        assert_eq!((app.at(), app.trace().scenario()), (start, &scenario), "{opener}");
+        assert_eq!((app.clock_time(), app.trace().scenario()), (start, &scenario), "{opener}");
     }
 }
 
@@ -69,7 +69,7 @@ fn a_digit_or_f_opens_the_run_of_a_page_unless_it_could_be_a_vote() {
         for (name, may_open) in [("2", page.kind == PageKind::Text), ("f", page.kind != PageKind::Question)] {
             press_unchecked(&mut app, name);
 
-            assert_eq!(app.key_context() == KeyContext::Run, has_run && may_open, "{name} on {page:?}");
+            assert_eq!(app.active_key_context() == Context::Run, has_run && may_open, "{name} on {page:?}");
             if app.lesson().is_none() {
                 press_unchecked(&mut app, "Esc");
             }
@@ -79,9 +79,11 @@ fn a_digit_or_f_opens_the_run_of_a_page_unless_it_could_be_a_vote() {
 }
 
 /// The menu's entries after the lesson, in order, each with the context that it opens. `Ask` is the quiz.
-const MENU: [KeyContext; 13] = {
-    use KeyContext::{Advice, Ask, Cases, Challenges, Compare, Details, Edit, Map, Run, Search, Summary, WhatIf, Why};
-    [Run, Summary, Why, WhatIf, Compare, Details, Ask, Challenges, Cases, Advice, Edit, Search, Map]
+const MENU: [Context; 13] = {
+    use Context::{
+        Advice, Challenges, Compare, Details, Edit, Incidents, Map, Question, Run, Search, Summary, WhatIf, Why,
+    };
+    [Run, Summary, Why, WhatIf, Compare, Details, Question, Challenges, Incidents, Advice, Edit, Search, Map]
 };
 
 #[test]
@@ -92,8 +94,8 @@ fn the_menu_leads_from_every_screen_to_every_other() {
             press(&mut app, &format!("{opener} m"));
             press_unchecked(&mut app, &"↓ ".repeat(index + 1));
             press(&mut app, "Enter");
-            assert_eq!(app.key_context(), context, "from {opener:?}");
-            press(&mut app, if context == KeyContext::Ask { "l" } else { "m Enter" });
+            assert_eq!(app.active_key_context(), context, "from {opener:?}");
+            press(&mut app, if context == Context::Question { "l" } else { "m Enter" });
             assert!(app.lesson().is_some(), "from {opener:?} and {context:?}");
         }
     }
@@ -137,26 +139,26 @@ fn the_help_opens_on_the_main_keys_and_has_the_rest_behind_them() {
     assert!(screen(&app).contains("same as"), "{}", screen(&app));
     press(&mut app, "→");
     assert!(screen(&app).contains("a delayed message"), "{}", screen(&app));
-    assert_eq!((app.overlay, app.screen, app.at()), (Some(Overlay::Help(3)), Screen::Run, Time::ZERO));
+    assert_eq!((app.overlay, app.screen, app.clock_time()), (Some(Overlay::Help(3)), Screen::Run, Time::ZERO));
 }
 
 #[test]
 fn the_help_says_where_esc_leads() {
     for (opener, help, context) in sampled(
         [
-            ("l", "go back to the run", KeyContext::Run),
-            ("l s", "go back to the lesson", KeyContext::Lesson),
-            ("l m w", "go back to the lesson", KeyContext::Lesson),
-            ("l m i", "go back to the lesson", KeyContext::Lesson),
-            ("m", "close the menu", KeyContext::Run),
-            ("s", "go back to the run", KeyContext::Run),
-            ("End w", "go back to the run", KeyContext::Run),
-            ("s Enter", "go back to the summary", KeyContext::Summary),
-            ("o Enter", "go back to the incidents", KeyContext::Cases),
-            ("y", "go back to the run", KeyContext::Run),
-            ("y = =", "go back one page", KeyContext::Advice),
-            ("j Enter", "go back to the challenges", KeyContext::Challenges),
-            ("j Enter s", "go back to the challenge", KeyContext::Ladder),
+            ("l", "go back to the run", Context::Run),
+            ("l s", "go back to the lesson", Context::Lesson),
+            ("l m w", "go back to the lesson", Context::Lesson),
+            ("l m i", "go back to the lesson", Context::Lesson),
+            ("m", "close the menu", Context::Run),
+            ("s", "go back to the run", Context::Run),
+            ("End w", "go back to the run", Context::Run),
+            ("s Enter", "go back to the summary", Context::Summary),
+            ("o Enter", "go back to the incidents", Context::Incidents),
+            ("y", "go back to the run", Context::Run),
+            ("y = =", "go back one page", Context::Advice),
+            ("j Enter", "go back to the challenges", Context::Challenges),
+            ("j Enter s", "go back to the challenge", Context::Game),
         ],
         2,
     ) {
@@ -164,7 +166,7 @@ fn the_help_says_where_esc_leads() {
         press(&mut app, &format!("{opener} ?"));
         assert!(screen(&app).contains(&format!("Esc {help}")), "{opener}\n{}", screen(&app));
         press(&mut app, "Esc Esc");
-        assert_eq!(app.key_context(), context, "{opener}");
+        assert_eq!(app.active_key_context(), context, "{opener}");
     }
     let mut app = opened();
     press(&mut app, "?");
@@ -216,18 +218,6 @@ fn a_long_wait_offers_the_jump_at_every_size() {
     let shown = screen(&open_at("verify-then-retry", "late-commit", 40));
     assert!(shown.contains("Press ] to jump") && !shown.contains("50 s"), "the length of the wait is hidden\n{shown}");
     assert!(!screen(&open_at("verify-then-retry", "late-commit", 34)).contains("Press ]"));
-}
-
-#[test]
-#[expect(deprecated, reason = "these are the items under test")]
-fn the_released_table_describes_the_current_keys() {
-    use retryscope::tui::keys::{self, Action};
-    let summary = keys::at(KeyContext::Run).find(|binding| binding.action == Action::Summary);
-    assert_eq!(summary.map(|binding| binding.keys), Some("s F4"));
-    assert_eq!(keys::action(KeyContext::Ask, &crate::tui::paint::key("2")), Some(Action::Nth(1)));
-    let mut app = opened();
-    app.evidence.search.act(Action::Calls(retryscope::tui::choice::StepDirection::Back));
-    assert_eq!(app.evidence.search.bounds.calls, 3);
 }
 
 #[test]

@@ -28,18 +28,21 @@ use std::time::Duration;
 
 use regex_lite::Regex;
 use retryscope::lesson::{ResolvedQuestion, Talk};
-use retryscope::tui::app::App;
-use retryscope::tui::keys::{Action, KeyContext};
-use retryscope::tui::lesson::{LessonState, PageKind};
-use retryscope::tui::notes_view::NotesView;
-use retryscope::tui::presenter::{NotesFolder, Presenter};
-use retryscope::tui::theme::Appearance;
-use retryscope::tui::{ControlFlow, Program};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::keys::ControlFlow;
+use retryscope_screen::internal::keys::{Action, Context};
+use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
+use retryscope_screen::internal::terminal::Program;
+use retryscope_screen::internal::terminal::notes_files::Publication;
+use retryscope_screen::internal::terminal::notes_files::{NotesFolder, Presenter};
+use retryscope_screen::internal::terminal::notes_window::NotesView;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::{Value, json};
 
 use crate::tui::paint::{
     SIZE, built_in_lesson, drawn, find, paint, press, press_in_vain, press_unchecked, row, screen, text, words,
 };
+use crate::tui::paint::{act, finish_page};
 
 /// Opens the page's run from the menu, which also works at a question.
 pub(crate) const EXPLORE: &str = "m ↓ Enter";
@@ -71,7 +74,7 @@ pub(crate) fn forward(app: &mut App) {
 /// Lets the page play to its end, past any stop.
 pub(crate) fn play_out(app: &mut App) {
     app.advance(Duration::from_secs(60));
-    app.update(None);
+    finish_page(app);
 }
 
 /// Goes to the next page, in the advanced chapters if need be. Returns whether there is one.
@@ -80,7 +83,7 @@ fn next_page(app: &mut App) -> bool {
     if app.lesson_state().is_at_end() {
         press_unchecked(app, "}");
         // The list of the advanced chapters is open, and the same key starts on all of them in order.
-        if app.key_context() == KeyContext::Anywhere {
+        if app.active_key_context() == Context::Anywhere {
             press_unchecked(app, "}");
             play_out(app);
         }
@@ -143,7 +146,7 @@ fn wrong(app: &App) -> String {
 }
 
 fn page(app: &App) -> usize {
-    app.lesson_state().progress().0
+    app.lesson_state().page_number_and_count().0
 }
 
 /// A screen for a snapshot. The rule in its title bar grows to make up for the page number.
@@ -370,16 +373,15 @@ fn the_last_page_shows_the_score_the_recipe_and_the_way_to_the_questions() {
 }
 
 #[test]
-#[expect(deprecated, reason = "a released function")]
 fn loop_mode_repeats_until_a_key_is_pressed() {
     let mut app = lesson();
-    app.update(Some(Action::Kiosk));
+    act(&mut app, Action::Autoplay);
     let bar = row(&paint(&app, SIZE), 0);
     assert!(bar.contains("auto") && !bar.contains("paused"), "{bar}");
-    let (_, pages) = app.lesson_state().progress();
+    let (_, pages) = app.lesson_state().page_number_and_count();
     let mut visited = vec![];
     for _ in 0..500 * pages {
-        let wait = app.wake().expect("playback continues");
+        let wait = app.time_to_next_advance().expect("playback continues");
         app.advance(wait);
         visited.push(page(&app));
     }
@@ -387,9 +389,9 @@ fn loop_mode_repeats_until_a_key_is_pressed() {
     assert!(visited.iter().copied().take(pages + 1).eq((1..=pages).chain([1])), "{visited:?}");
     let before = page(&app);
     assert_eq!(press(&mut app, "q"), ControlFlow::Quit(0), "but q quits");
-    app.update(Some(Action::Kiosk));
+    act(&mut app, Action::Autoplay);
     press(&mut app, "PgDn");
-    assert!(!app.is_kiosk() && page(&app) == before, "the key that stops it does nothing else");
+    assert!(!app.is_autoplaying() && page(&app) == before, "the key that stops it does nothing else");
 }
 
 #[test]
@@ -424,7 +426,7 @@ fn a_locked_lesson_ignores_all_but_the_presentation_keys() {
     assert_eq!(page(&app), 1);
     assert!(!screen(&app).contains("Esc"), "the title page offers no disabled key: {}", screen(&app));
     press(&mut app, "Ctrl-L 2");
-    assert_eq!(app.key_context(), KeyContext::Run);
+    assert_eq!(app.active_key_context(), Context::Run);
 }
 
 #[test]
@@ -439,7 +441,7 @@ fn a_second_terminal_shows_the_notes_and_the_next_page() {
     let mut app = first_question();
     press(&mut app, "v + +");
     app.advance(Duration::from_secs(754 - app.presenter_notes().talked_s));
-    presenter.publish(app.presenter_notes()).expect("the folder is ours");
+    presenter.publish(Publication { notes: app.presenter_notes(), slot: None }).expect("the folder is ours");
     notes_view.advance(Duration::ZERO);
     insta::assert_snapshot!("notes-at-a-question", without_page_number(&picture(&notes_view)));
     // While the answer plays, its narration is listed as "Next".
@@ -450,14 +452,14 @@ fn a_second_terminal_shows_the_notes_and_the_next_page() {
     // The notes say so if the audience cannot see the page.
     for (keys, message) in [(".", "The screen is blank."), (". s s", "F5 goes back to this page.")] {
         press_unchecked(&mut app, keys);
-        presenter.publish(app.presenter_notes()).expect("the folder is ours");
+        presenter.publish(Publication { notes: app.presenter_notes(), slot: None }).expect("the folder is ours");
         notes_view.advance(Duration::ZERO);
         assert!(picture(&notes_view).contains(message), "{}", picture(&notes_view));
     }
     // The timer resets only when the answers are cleared.
     for (keys, talked) in [("F5 Home", "talking 12:34"), ("Home", "talking 00:00")] {
         press_unchecked(&mut app, keys);
-        presenter.publish(app.presenter_notes()).expect("the folder is ours");
+        presenter.publish(Publication { notes: app.presenter_notes(), slot: None }).expect("the folder is ours");
         notes_view.advance(Duration::ZERO);
         assert!(picture(&notes_view).contains(talked), "{}", picture(&notes_view));
     }

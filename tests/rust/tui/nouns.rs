@@ -2,7 +2,7 @@
 
 use retryscope::model::{Scenario, Task, Text};
 use retryscope::trace::story;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::json;
 
 use crate::tui::paint::{open, paint, presets_and_cases, press, sampled, text};
@@ -44,7 +44,7 @@ fn every_event_uses_the_noun_and_the_id_of_the_task() {
             let trace = app.trace().clone();
             for event in trace.events() {
                 assert_no_payment(&story::sentence(&trace, event));
-                assert_no_payment(&story::in_short(&trace, event));
+                assert_no_payment(&story::headline(&trace, event.at));
             }
             let mut instants: Vec<_> = trace.events().iter().map(|event| event.at).collect();
             instants.dedup();

@@ -11,13 +11,16 @@ use ratatui::style::Color;
 use ratatui::{Frame, Terminal, TerminalOptions, Viewport};
 use retryscope::model::text::width;
 use retryscope::model::{Fault, Scenario, Strategy, Time, gallery};
-use retryscope::tui::app::App;
-use retryscope::tui::clock::Player;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::theme::rgb::{Rgb, rgb};
-use retryscope::tui::theme::{Appearance, Theme};
-use retryscope::tui::{ControlFlow, view};
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::app::draw;
+use retryscope_screen::internal::keys::Action;
+use retryscope_screen::internal::keys::ControlFlow;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::perform;
+use retryscope_screen::internal::runs::clock::Player;
+use retryscope_screen::internal::theme::rgb::{Rgb, rgb};
+use retryscope_screen::internal::theme::{Appearance, Theme};
 
 pub(crate) use crate::support::effort::sampled;
 
@@ -82,7 +85,7 @@ pub(crate) fn open_at(strategy: &str, fault: &str, secs: u64) -> App {
 }
 
 pub(crate) fn secs(app: &App) -> u64 {
-    app.at().as_ms() / 1_000
+    app.clock_time().as_ms() / 1_000
 }
 
 /// Presses space-separated keys and returns the control flow of the last. Fails on a key that does nothing.
@@ -132,7 +135,7 @@ impl Observation {
         let message = app.told.take();
         let screen = render(app, SIZE);
         app.told = message;
-        Self { clock: app.at(), player: app.player, screen }
+        Self { clock: app.clock_time(), player: app.player, screen }
     }
 }
 
@@ -176,7 +179,7 @@ pub(crate) fn paint(app: &App, size: (u16, u16)) -> Buffer {
 }
 
 fn render(app: &App, size: (u16, u16)) -> Buffer {
-    drawn(size, |frame| view::draw(frame, app))
+    drawn(size, |frame| draw::draw(frame, app))
 }
 
 pub(crate) fn drawn((columns, rows): (u16, u16), draw: impl FnOnce(&mut Frame<'_>)) -> Buffer {
@@ -298,4 +301,23 @@ pub(crate) fn find(screen: &str, needle: &str) -> Position {
 /// Normalizes whitespace, so that text matches across line breaks.
 pub(crate) fn words(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// Ends the animation of a lesson's page, unless a popup hides that page.
+pub(crate) fn finish_page(app: &mut App) {
+    if app.is_page_unfinished() && !app.has_popup() {
+        app.finish_playback();
+    }
+}
+
+/// Performs an action without its key. No animation is left to skip, so `PageForward` always turns the page.
+pub(crate) fn act(app: &mut App, action: Action) -> ControlFlow {
+    if action == Action::PageForward {
+        finish_page(app);
+    }
+    let flow = perform(app, action);
+    if matches!(action, Action::Chapter(_)) {
+        finish_page(app);
+    }
+    flow
 }

@@ -2,14 +2,15 @@
 
 use ratatui::layout::Size;
 use retryscope::model::Time;
-use retryscope::tui::Program;
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::challenges::Challenges;
-use retryscope::tui::runtime::Runtime;
-use retryscope::tui::theme::Theme;
-use retryscope::tui::why::Why;
 use retryscope_screen::internal::app::seat::{Seat, SeatInput, SeatTemplate};
+use retryscope_screen::internal::app::{App, Screen};
 use retryscope_screen::internal::runs::task::Spawner;
+use retryscope_screen::internal::screens::challenges::audience::Standing;
+use retryscope_screen::internal::screens::challenges::state::Challenges;
+use retryscope_screen::internal::screens::why::state::Why;
+use retryscope_screen::internal::terminal::Program;
+use retryscope_screen::internal::terminal::runtime::Runtime;
+use retryscope_screen::internal::theme::Theme;
 
 use crate::support::effort::sampled;
 use crate::tui::lesson::{EXPLORE, forward, lesson};
@@ -92,7 +93,7 @@ fn esc_returns_to_every_place_from_every_entry_of_the_menu() {
     for (round, (root, keys, exceptions)) in sampled(ROUTES, 6).enumerate() {
         let mut app = root();
         // The map has a run for each cell.
-        app.resized(Size::new(48, 16));
+        app.set_terminal_size(Size::new(48, 16));
         press(&mut app, keys);
         let before = settled(&mut app);
         let entries = MENU.iter().enumerate().filter(|(_, entry)| !exceptions.contains(entry));
@@ -123,7 +124,7 @@ fn esc_returns_to_every_place_of_a_seat_from_every_entry_of_its_menu() {
         ("m Enter c ↓", &["Compare"]),
     ];
     for (round, (keys, exceptions)) in routes.into_iter().enumerate() {
-        let mut seat = Seat::new(&template, Theme::Dark, Spawner::new(drop));
+        let mut seat = Seat::resumed(&template, &Standing::default(), Theme::Dark, Spawner::new(drop));
         let mut after = |keys: &str| {
             keys.split_whitespace().for_each(|key| seat.handle_input(&SeatInput::Key(key.to_owned())));
             seat.advance(std::time::Duration::from_secs(60));
@@ -213,7 +214,7 @@ fn a_program_can_write_the_screen() {
     press(&mut app, "→ s");
     app.screen = Screen::Run;
     press(&mut app, "→");
-    assert_eq!((app.screen, app.at()), (Screen::Run, Time::from_ms(2_000)));
+    assert_eq!((app.screen, app.clock_time()), (Screen::Run, Time::from_ms(2_000)));
     press_in_vain(&mut app, "Esc");
 }
 

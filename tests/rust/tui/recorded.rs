@@ -9,10 +9,10 @@ use retryscope::model::task::Args;
 use retryscope::model::{AgentId, Fault, Scenario, Strategy, Time};
 use retryscope::sim::live::{FaultSchedule, Live, Outgoing, UpstreamOutcome};
 use retryscope::trace::{Report, Trace};
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::live::Feed;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::runs::live_feed::Feed;
+use retryscope_screen::internal::theme::Appearance;
 
 use crate::support::effort::sampled;
 use crate::tui::paint::{find, open, paint, press, press_in_vain, press_unchecked, row, text};
@@ -131,7 +131,8 @@ fn esc_restores_the_previous_run() {
         let mut app = open(&own, Appearance::default());
         // Move to another cell of the grid.
         press(&mut app, "f ] ]");
-        let open = |app: &App| (app.trace().scenario().clone(), app.at(), app.grid().faults.clone(), app.future);
+        let open =
+            |app: &App| (app.trace().scenario().clone(), app.clock_time(), app.grid().faults.clone(), app.future);
         let before = open(&app);
         for key in keys.split(' ') {
             press(&mut app, key);

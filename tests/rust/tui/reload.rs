@@ -5,10 +5,11 @@ use std::time::Duration;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use retryscope::model::{Scenario, Text};
-use retryscope::tui::Program;
-use retryscope::tui::app::Screen;
-use retryscope::tui::runtime::Runtime;
-use retryscope::tui::theme::Appearance;
+use retryscope_core::internal::spec::RunSpec;
+use retryscope_screen::internal::app::Screen;
+use retryscope_screen::internal::terminal::Program;
+use retryscope_screen::internal::terminal::runtime::Runtime;
+use retryscope_screen::internal::theme::Appearance;
 
 use crate::tui::paint::{key, open, press, screen, text};
 
@@ -18,11 +19,11 @@ use crate::tui::paint::case;
 fn an_invalid_reload_keeps_the_last_valid_run() {
     let mut app = open(&case("plain-retry"), Appearance::default());
     press(&mut app, "]");
-    let at = app.at();
+    let at = app.clock_time();
     let mut typos = case("plain-retry").to_expanded_json();
     let policy = typos["strategy"].as_object_mut().expect("an object");
     policy.extend([("maxAttemps".to_owned(), 3.into()), ("onRefuse".to_owned(), "retry".into())]);
-    app.reload(Scenario::from_json(&typos.to_string()).map_err(|errors| errors.to_string()));
+    app.reload_spec(RunSpec::from_json(&typos.to_string()).map_err(|errors| errors.to_string()));
     let shown = screen(&app);
     for hint in ["Not shown: strategy.", "(did you mean \"maxAttempts\"?)", "(did you mean \"onRefused\"?)"] {
         assert!(shown.contains(hint), "{hint}: {shown}");
@@ -36,8 +37,8 @@ fn an_invalid_reload_keeps_the_last_valid_run() {
     }
     press(&mut app, "Esc");
     app.set_clock(at);
-    app.reload(Ok(case("stored-failure")));
-    assert_eq!((app.trace().scenario(), app.at()), (&case("stored-failure"), at));
+    app.reload_spec(Ok(RunSpec::from_scenario(case("stored-failure"))));
+    assert_eq!((app.trace().scenario(), app.clock_time()), (&case("stored-failure"), at));
     assert!(!screen(&app).to_lowercase().contains("not shown"));
 }
 
@@ -50,14 +51,14 @@ fn reloading_keeps_the_current_screen() {
     {
         press(&mut app, key);
         for file in ["stored-failure", "plain-retry"] {
-            app.reload(Ok(case(file)));
+            app.reload_spec(Ok(RunSpec::from_scenario(case(file))));
             assert_eq!((app.screen, app.trace().scenario()), (before, &case(file)));
         }
         // An invalid file is reported in full there too.
         for over in ["", "d"] {
             press(&mut app, over);
             let error = "strategy.maxAttempts: found 0, allowed: a whole number from 1 to 1000 (line 4, column 20)";
-            app.reload(Err(error.to_owned()));
+            app.reload_spec(Err(error.to_owned()));
             let shown = screen(&app).replace('\n', "");
             assert!(shown.contains("Not shown: strategy") && shown.contains("1000 (line 4, column 20)"), "{shown}");
         }
@@ -71,16 +72,16 @@ fn reloading_preserves_edits_lessons_and_challenges() {
     let mut app = open(&case("plain-retry"), Appearance::default());
     press(&mut app, "i ↓ →");
     let own = app.trace().scenario().clone();
-    app.reload(Ok(case("stored-failure")));
+    app.reload_spec(Ok(RunSpec::from_scenario(case("stored-failure"))));
     assert_eq!(
-        (app.trace().scenario(), app.edit().expect("open").scenario()),
+        (app.trace().scenario(), app.editor_state().expect("open").spec().base_scenario()),
         (&case("stored-failure"), &case("stored-failure"))
     );
     press(&mut app, "u");
-    assert_eq!((app.trace().scenario(), app.edit().expect("open").scenario()), (&own, &own));
+    assert_eq!((app.trace().scenario(), app.editor_state().expect("open").spec().base_scenario()), (&own, &own));
     // It can also be undone if the editor was closed.
     press(&mut app, "Esc");
-    app.reload(Ok(case("stored-failure")));
+    app.reload_spec(Ok(RunSpec::from_scenario(case("stored-failure"))));
     assert_eq!(app.trace().scenario(), &case("stored-failure"));
     press(&mut app, "i u");
     assert_eq!(app.trace().scenario(), &own);
@@ -101,7 +102,7 @@ fn a_file_saved_during_a_lesson_is_announced_but_not_loaded() {
     save("plain-retry");
     let mut runtime = Runtime::new(open(&case("plain-retry"), Appearance::default()), |_, _| Ok(String::new()))
         .with_watched_file(&file, |file| {
-            Scenario::from_json(&std::fs::read_to_string(file).expect("a file")).map_err(|error| error.to_string())
+            RunSpec::from_json(&std::fs::read_to_string(file).expect("a file")).map_err(|error| error.to_string())
         });
     let mut press = |names: &str| {
         runtime.advance(Duration::ZERO);
@@ -133,16 +134,16 @@ fn reloading_removes_a_deleted_strategy_from_the_grid() {
     own.strategy.name = Text::new("mine");
     let mut app = open(&own, Appearance::default());
     assert_eq!(app.grid().strategies.len(), 5);
-    app.reload(Ok(preset));
+    app.reload_spec(Ok(RunSpec::from_scenario(preset)));
     assert_eq!(app.grid().strategies.len(), 4);
 }
 
 #[test]
 fn a_reloaded_file_is_not_an_edit_that_esc_would_discard() {
     let mut app = open(&case("plain-retry"), Appearance::default());
-    app.show_matrix(retryscope::tui::grid::Sets::default());
+    app.show_matrix(retryscope_screen::internal::runs::grid::Sets::default());
     press(&mut app, "Enter");
-    app.reload(Ok(case("stored-failure")));
+    app.reload_spec(Ok(RunSpec::from_scenario(case("stored-failure"))));
     press(&mut app, "Esc");
     assert_eq!(app.screen, Screen::Summary, "{}", screen(&app));
 }

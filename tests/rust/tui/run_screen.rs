@@ -2,10 +2,10 @@
 
 use ratatui::layout::Size;
 use retryscope::model::{Scenario, Time};
-use retryscope::tui::Program;
-use retryscope::tui::app::Screen;
-use retryscope::tui::runtime::Runtime;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::Screen;
+use retryscope_screen::internal::terminal::Program;
+use retryscope_screen::internal::terminal::runtime::Runtime;
+use retryscope_screen::internal::theme::Appearance;
 
 use crate::tui::paint::{
     SIZE, at_end, case, drawn, find, key, open, opened, paint, press, press_unchecked, row, sampled, screen, text,
@@ -32,7 +32,7 @@ fn block_letters_appear_on_request_or_if_there_is_room_and_keep_the_stage() {
 #[test]
 fn the_key_for_large_type_switches_it_off_if_it_is_on_by_default() {
     let mut app = opened();
-    app.resized((120, 50).into());
+    app.set_terminal_size((120, 50).into());
     press_unchecked(&mut app, "End g");
     assert!(!text(&paint(&app, (120, 50))).contains('█'));
     press(&mut app, "g");
@@ -97,7 +97,7 @@ fn stepping_past_the_end_opens_the_summary_and_esc_leads_back() {
         assert_eq!((app.screen, app.grid().choice), (Screen::Summary, app.grid().chosen));
         assert!(screen(&app).contains("Pin the key"));
         press(&mut app, "→ Enter");
-        assert_eq!((app.screen, app.at(), app.grid().chosen.strategy), (Screen::Run, Time::ZERO, 2));
+        assert_eq!((app.screen, app.clock_time(), app.grid().chosen.strategy), (Screen::Run, Time::ZERO, 2));
         press(&mut app, "Esc");
         assert_eq!(app.screen, Screen::Summary);
         press(&mut app, "Esc");

@@ -9,9 +9,9 @@ use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Size;
 use ratatui::style::{Color, Modifier};
 use retryscope::model::{Scenario, Time};
-use retryscope::tui::app::{App, Overlay, Screen};
-use retryscope::tui::theme::rgb::rgb;
-use retryscope::tui::theme::{Appearance, Theme};
+use retryscope_screen::internal::app::{App, Overlay, Screen};
+use retryscope_screen::internal::theme::rgb::rgb;
+use retryscope_screen::internal::theme::{Appearance, Theme};
 
 use crate::tui::paint::{app, contrast, find, open, paint, press, sampled, screen, text};
 
@@ -156,7 +156,7 @@ fn every_screen_uses_the_effect_noun_of_the_scenario() {
         sampled(stories.chain(["e Tab Tab Tab", "y = Enter Enter", "y ↓ ↓ ↓ ↓ → = Enter"].map(str::to_owned)), 3)
     {
         let mut app = open(&email, Appearance::default());
-        app.resized(Size::new(160, 60));
+        app.set_terminal_size(Size::new(160, 60));
         for name in keys.split_whitespace() {
             press(&mut app, name);
             app.finish_tasks();

@@ -11,14 +11,14 @@ use proptest::prelude::*;
 use proptest::test_runner::{RngAlgorithm, TestRng};
 use regex_lite::Regex;
 use retryscope::challenge::Challenge;
-use retryscope::tui::ControlFlow;
-use retryscope::tui::app::{App, Overlay, Screen};
-use retryscope::tui::challenges::{Challenges, Progress};
-use retryscope::tui::theme::{Appearance, Theme};
 use retryscope_screen::internal::app::role::start_hosting;
 use retryscope_screen::internal::app::seat::{Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate};
+use retryscope_screen::internal::app::{App, Overlay, Screen};
+use retryscope_screen::internal::keys::ControlFlow;
 use retryscope_screen::internal::runs::task::{Job, Spawner};
 use retryscope_screen::internal::screens::challenges::audience::{Audience, Standing};
+use retryscope_screen::internal::screens::challenges::state::{Challenges, Progress};
+use retryscope_screen::internal::theme::{Appearance, Theme};
 
 use crate::support::effort;
 use crate::tui::game::play;
@@ -56,7 +56,16 @@ impl Phone {
     fn new(template: &SeatTemplate, size: (u16, u16)) -> Self {
         let jobs = Arc::new(Mutex::new(Vec::new()));
         let queue = Arc::clone(&jobs);
-        Self { seat: Seat::new(template, Theme::Dark, Spawner::new(move |job| queue.lock().push(job))), size, jobs }
+        Self {
+            seat: Seat::resumed(
+                template,
+                &Standing::default(),
+                Theme::Dark,
+                Spawner::new(move |job| queue.lock().push(job)),
+            ),
+            size,
+            jobs,
+        }
     }
 
     fn upright() -> Self {
@@ -113,7 +122,7 @@ fn every_level_can_be_won_at_par_with_buttons_and_nothing_is_cut() {
                 let frame = phone.frame();
                 last_tap = frame.buttons.iter().position(|button| button.caption == caption && button.is_main);
                 let spoken = frame.announcement;
-                let ask = phone.seat.app().challenges().chosen().ask.to_string();
+                let ask = phone.seat.app().challenges().selected_challenge().ask.to_string();
                 assert!(
                     spoken.goal.contains(&ask) && words(&frame.picture.text()).contains(&ask),
                     "{size:?} {spoken:?}"
@@ -259,7 +268,7 @@ fn a_tap_selects_an_item_of_a_list_and_a_second_one_opens_it() {
     phone.tap("no, or not sure");
     assert!(phone.text().contains("(x) no, or not sure"), "{}", phone.text());
     phone.tap("Client lookup");
-    assert_eq!(phone.seat.app().advising().unwrap().question().label.as_str(), "Client lookup");
+    assert_eq!(phone.seat.app().advice_state().unwrap().question().label.as_str(), "Client lookup");
 }
 
 #[test]
@@ -273,7 +282,7 @@ fn a_phone_reaches_each_of_the_16_runs_and_asks_what_if() {
     for index in 0..16 {
         phone.press(if index % 4 == 0 { "Tab" } else { "f" });
         phone.press("]");
-        assert!(phone.seat.app().at().as_ms() > 0 && !phone.frame().announcement.prompt.is_empty());
+        assert!(phone.seat.app().clock_time().as_ms() > 0 && !phone.frame().announcement.prompt.is_empty());
         phone.keys("Home");
         let cell = phone.seat.app().grid().chosen;
         runs.insert((cell.strategy, cell.fault));
@@ -377,7 +386,7 @@ fn a_seat_keeps_30_steps_of_undo() {
     phone.keys("Esc 4 Enter");
     (0..50).for_each(|_| phone.press("Attempts"));
     let mut undone = 0;
-    while phone.seat.app().edit().unwrap().refused.is_none() {
+    while phone.seat.app().editor_state().unwrap().refused.is_none() {
         phone.keys("u");
         undone += 1;
     }
@@ -441,7 +450,7 @@ proptest! {
             phone.seat.handle_input(&input);
             phone.frame();
             let app = phone.seat.app();
-            prop_assert!(app.lesson().is_none() && !app.lesson_state().is_quiz() && !app.notes);
+            prop_assert!(app.lesson().is_none() && !app.lesson_state().is_quiz_hiding_answers() && !app.notes);
             prop_assert!(!matches!(app.screen, Screen::Evidence | Screen::Cases), "{:?}", app.screen);
             prop_assert!(app.screen != Screen::Edit || app.challenges().open.is_some());
             prop_assert!(app.screen != Screen::Challenges || app.challenges().open.is_none());

@@ -7,10 +7,10 @@ mod page_keys;
 use std::collections::BTreeMap;
 
 use retryscope::trace::{EventKind, Payload, Refusal, Response, Trace};
-use retryscope::tui::app::{App, Screen};
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::internal::what_if::WhatIfQuestion;
+use retryscope_screen::internal::app::{App, Screen};
 
 use crate::tui::lesson::{each_page, first_question, forward, is_question, lesson, page_named};
 use crate::tui::paint::{open_file, paint, press, press_unchecked, row, screen, text, words};
@@ -150,7 +150,7 @@ fn what_if_starts_from_the_run_of_the_page() {
 #[test]
 fn every_row_of_what_if_describes_the_runs_beside_it() {
     each_run_of_lesson(|app| {
-        let page_number = app.lesson_state().progress().0;
+        let page_number = app.lesson_state().page_number_and_count().0;
         for (index, question) in staggered(WhatIfQuestion::ALL.iter().enumerate(), 12, page_number) {
             press_unchecked(app, &format!("x {}", "↓ ".repeat(index)));
 
@@ -265,10 +265,10 @@ fn compare_opens_finished_from_a_page_that_has_shown_every_effect() {
     let mut pages_that_end_early = 0;
     each_page(lesson(), |app| {
         let shows_run = app.screen == Screen::Run && app.slide().is_none() && !is_question(app.lesson_state());
-        if !shows_run || app.trace().ledger().iter().any(|effect| effect.at > app.at()) {
+        if !shows_run || app.trace().ledger().iter().any(|effect| effect.at > app.clock_time()) {
             return;
         }
-        pages_that_end_early += usize::from(app.at() < app.end_of_run());
+        pages_that_end_early += usize::from(app.clock_time() < app.end_of_run());
 
         press(app, "c");
         assert!(!screen(app).contains("paused"), "{}", screen(app));

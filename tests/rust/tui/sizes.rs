@@ -4,9 +4,9 @@ use ratatui::buffer::Buffer;
 use retryscope::model::task::{Args, Name};
 use retryscope::model::text::{Text, width};
 use retryscope::model::{Fault, Scenario, Strategy, TICK, Task, Time};
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::theme::{Appearance, Theme};
-use retryscope::tui::view::SIZE_MIN;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::frame::window::SIZE_MIN;
+use retryscope_screen::internal::theme::{Appearance, Theme};
 
 use crate::tui::paint::{self, opened, paint, presets_and_cases, press, press_unchecked, sampled, text};
 use crate::tui::stage::Stage;
@@ -89,7 +89,7 @@ fn every_screen_renders_at_sampled_sizes_and_in_every_theme() {
     let sizes: Vec<(u16, u16)> = sampled(sizes, 23).chain(sampled(ODD, 3)).collect();
     for (n, keys) in sampled(SCREENS.iter().enumerate(), 6) {
         let mut app = opened();
-        app.resized(paint::SIZE.into());
+        app.set_terminal_size(paint::SIZE.into());
         seconds(&mut app, 37);
         for key in keys.split(' ') {
             press(&mut app, key);

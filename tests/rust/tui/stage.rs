@@ -17,8 +17,8 @@ pub(crate) use reader::{Row, Stage, time_in};
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope::trace::Snapshot;
-use retryscope::tui::app::App;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::json;
 
 use crate::tui::lesson::{forward, present};
@@ -123,7 +123,7 @@ fn a_long_run_counts_the_attempts_and_the_effects_that_are_out_of_view() {
     assert!(!Stage::of(&app, SIZE).has_scrolled());
     for seconds in [61, 62, 777, 1_998, 2_010] {
         app.set_clock(Time::from_ms(seconds * 1_000));
-        let world = Snapshot::at(app.trace(), app.at());
+        let world = Snapshot::at(app.trace(), app.clock_time());
         for size in [(60, 18), SIZE, (120, 40)] {
             let stage = Stage::of(&app, size);
             let attempts = stage
@@ -144,7 +144,7 @@ fn the_columns_of_a_long_run_stay_in_place_when_its_clock_passes_an_hour() {
     let mut app = open(&Scenario::from_json(file).expect("a scenario"), Appearance::default());
     let at_start = Stage::of(&app, SIZE).borders;
     press(&mut app, "End");
-    assert!(app.at() > Time::from_ms(3_600_000));
+    assert!(app.clock_time() > Time::from_ms(3_600_000));
     assert_eq!(Stage::of(&app, SIZE).borders, at_start);
 }
 

@@ -8,10 +8,10 @@ use std::time::Duration;
 use insta::assert_snapshot;
 use proptest::prelude::*;
 use retryscope::model::Scenario;
-use retryscope::tui::ControlFlow;
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::clock;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::keys::ControlFlow;
+use retryscope_screen::internal::runs::clock;
+use retryscope_screen::internal::theme::Appearance;
 
 use crate::tui::paint::{
     SIZE, open, opened, paint, part_of_row, press, press_in_vain, press_unchecked, row, sampled, screen, selected_run,
@@ -83,17 +83,17 @@ fn back_goes_through_the_same_screens() {
     for (forward, back) in sampled([("]", "["), ("PgDn", "PgUp"), (">", "<"), ("→", "←")], 3) {
         let mut app = opened();
         let mut screens = vec![screen(&app)];
-        while app.at() < app.trace().end() {
-            let at = app.at();
+        while app.clock_time() < app.trace().end() {
+            let at = app.clock_time();
             press_unchecked(&mut app, forward);
-            assert!(app.at() > at, "{forward}");
+            assert!(app.clock_time() > at, "{forward}");
             screens.push(screen(&app));
         }
         for before in screens.iter().rev() {
             assert_eq!(&screen(&app), before, "with {back}");
             press_unchecked(&mut app, back);
         }
-        assert_eq!(app.at().as_ms(), 0);
+        assert_eq!(app.clock_time().as_ms(), 0);
     }
 }
 
@@ -104,7 +104,7 @@ fn another_run_keeps_a_paused_moment_and_plays_only_if_the_last_one_did() {
             let mut app = opened();
             press(&mut app, &format!("{before} {key}"));
             assert_ne!(app.grid().chosen, opened().grid().chosen, "{key}");
-            assert_eq!((app.at().as_ms(), app.player.playing), (ms, plays), "{before} {key}");
+            assert_eq!((app.clock_time().as_ms(), app.player.playing), (ms, plays), "{before} {key}");
         }
     }
 }
@@ -150,7 +150,7 @@ fn help_closes_and_esc_never_quits() {
     (Esc)   00:00 ▮▮ paused, verify then retry × late-commit: Reported: nothing yet no charge
             The job is one charge: acme $49.00. The first request will take 90 s. After a timeout, the agent looks for the charge before it retries.
     ");
-    assert_eq!(app.at().as_ms(), 0, "keys under the help turn its pages and do nothing else");
+    assert_eq!(app.clock_time().as_ms(), 0, "keys under the help turn its pages and do nothing else");
 }
 
 #[test]
@@ -190,7 +190,7 @@ fn it_plays_and_stops_at_the_end() {
         }
         let frame = frame(&app);
         let clock = frame.split(',').next().unwrap_or_default();
-        let wake = app.wake().map_or_else(|| "asleep".to_owned(), |wake| format!("wakes in {wake:?}"));
+        let wake = app.time_to_next_advance().map_or_else(|| "asleep".to_owned(), |wake| format!("wakes in {wake:?}"));
         writeln!(story, "{what:<12}{clock}, {wake}").expect("a string");
     }
     assert_snapshot!(story, @r"
@@ -215,9 +215,9 @@ fn any_step_pauses() {
     for step in ["→", "←", "]", "[", "Home", "End", "s", "?", "."] {
         let mut app = opened();
         press(&mut app, "] space");
-        assert!(app.wake().is_some());
+        assert!(app.time_to_next_advance().is_some());
         press(&mut app, step);
-        assert!(app.wake().is_none(), "{step}");
+        assert!(app.time_to_next_advance().is_none(), "{step}");
     }
 }
 
@@ -227,7 +227,7 @@ fn themes_cycle() {
     let names: Vec<String> = (0..6)
         .map(|_| {
             press(&mut app, "t");
-            app.look.theme.name()
+            format!("{:?}", app.look.theme).to_lowercase()
         })
         .collect();
     assert_eq!(names, ["dark", "light", "high-contrast", "mono", "default", "dark"]);
@@ -298,7 +298,7 @@ fn leaving_compare_snaps_the_clock_to_a_stop() {
     let file = r#"{"strategy": "naive-retry", "fault": [{"call": 1, "request": {"copies": 2, "apart": "500ms"}}]}"#;
     let mut app = open(&Scenario::from_json(file).expect("a scenario"), Appearance::default());
     press(&mut app, "f c c Home ] ]");
-    assert_eq!((&*app.trace().scenario().fault.name, app.at().as_ms()), ("none", 2_500));
+    assert_eq!((&*app.trace().scenario().fault.name, app.clock_time().as_ms()), ("none", 2_500));
     press(&mut app, "Esc");
     assert_valid(&app);
 }
@@ -313,7 +313,7 @@ fn returning_to_the_list_pauses_playback() {
 
 /// Checks that the clock is at a stop, the selection is in the grid, and the screen renders.
 fn assert_valid(app: &App) {
-    let at = app.at();
+    let at = app.clock_time();
     let on_screen = app.visible_runs();
     assert!(at <= on_screen.iter().map(|trace| trace.end()).max().expect("a run"));
     let on_tick = at.as_ms().is_multiple_of(1_000);
@@ -360,7 +360,7 @@ proptest! {
         press_unchecked(&mut app, "←");
         press(&mut app, "n n");
         let began = screen(&app);
-        let ahead = std::iter::successors(Some(app.at()), |at| {
+        let ahead = std::iter::successors(Some(app.clock_time()), |at| {
             Some(clock::next_stop(&[app.trace()], *at)).filter(|next| next > at)
         });
         // A step past the end would open the summary.

@@ -9,9 +9,9 @@ use ratatui::style::{Color, Modifier};
 use retryscope::model::by_name::Preset;
 use retryscope::model::{Contract, Strategy, Time, json};
 use retryscope::trace::OutcomeKind;
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::recipe;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::theme::Appearance;
 
 use crate::tui::paint::{SIZE, app, open, opened, paint, press, press_unchecked, row, sampled, screen, text, words};
 use crate::tui::sizes::SIZES;
@@ -79,7 +79,7 @@ fn switching_contract_keeps_the_clock() {
     let mut app = app("pinned-intent-key", "lost-ack", Appearance::default());
     app.set_clock(Time::from_ms(33_000));
     press(&mut app, "P P");
-    assert_eq!(app.at(), Time::from_ms(33_000));
+    assert_eq!(app.clock_time(), Time::from_ms(33_000));
     let shown = screen(&app);
     assert!(shown.contains("Service 13 of 14, github-create-issue: Idempotency keys are ignored"), "{shown}");
     assert!(

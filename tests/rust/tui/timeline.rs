@@ -9,10 +9,10 @@ use ratatui::style::{Color, Modifier};
 use retryscope::model::{AgentId, Scenario, Time};
 use retryscope::trace::world::Activity;
 use retryscope::trace::{Payload, Snapshot};
-use retryscope::tui::app::App;
-use retryscope::tui::theme::{Appearance, StyleRole, Theme};
+use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::app::player::show_position;
 use retryscope_screen::internal::page_schedule;
+use retryscope_screen::internal::theme::{Appearance, StyleRole, Theme};
 use serde_json::{Value, json};
 
 use crate::support::generators::{sensible, times};
@@ -57,7 +57,7 @@ fn colour(role: StyleRole) -> Color {
 fn assert_marks_the_present(app: &App, buffer: &Buffer, stage: &Stage) -> Option<usize> {
     let screen = &stage.screen;
     let marked: Vec<usize> = (0..stage.rows.len()).filter(|index| stage.rows[*index].is_now).collect();
-    assert_eq!(marked.len(), usize::from(app.at() < app.trace().end()), "{screen}");
+    assert_eq!(marked.len(), usize::from(app.clock_time() < app.trace().end()), "{screen}");
 
     assert!(stage.rows.iter().all(|row| (row.axis == "●") == row.is_now), "{screen}");
 
@@ -70,9 +70,10 @@ fn assert_marks_the_present(app: &App, buffer: &Buffer, stage: &Stage) -> Option
 
     let clock = *marked.first()?;
     let present = usize::from(bands[0] - stage.top - 1);
-    let has_earlier_event = stage.rows[present].axis == "┃" && stage.rows[present].at().is_none_or(|at| at < app.at());
+    let has_earlier_event =
+        stage.rows[present].axis == "┃" && stage.rows[present].at().is_none_or(|at| at < app.clock_time());
     assert_eq!(clock, present + usize::from(has_earlier_event), "{screen}");
-    assert_eq!(stage.rows[clock].at().map(|at| at.as_ms() / 1_000), Some(app.at().as_ms() / 1_000), "{screen}");
+    assert_eq!(stage.rows[clock].at().map(|at| at.as_ms() / 1_000), Some(app.clock_time().as_ms() / 1_000), "{screen}");
     Some(present)
 }
 
@@ -118,10 +119,10 @@ fn assert_wait_bar(app: &App, world: &Snapshot<'_>, stage: &Stage, present: usiz
 fn assert_agrees_with_the_trace(app: &App, size: (u16, u16)) {
     let buffer = paint(app, size);
     let stage = Stage::on(&buffer);
-    let world = Snapshot::at(app.trace(), app.at());
+    let world = Snapshot::at(app.trace(), app.clock_time());
     let Some(present) = assert_marks_the_present(app, &buffer, &stage) else { return };
     assert_effect_bars(&world, &stage, present);
-    if app.trace().agents().len() == 1 && app.trace().events_at(app.at()).is_empty() {
+    if app.trace().agents().len() == 1 && app.trace().events_at(app.clock_time()).is_empty() {
         assert_wait_bar(app, &world, &stage, present);
     }
 }
@@ -290,7 +291,7 @@ fn a_question_gives_no_hint_and_keeps_its_stage_where_the_answer_has_it() {
         let asked = paint(&app, size);
         let before = Stage::on(&asked);
         assert!(["so far", "meant", "01:"].iter().all(|hint| !before.screen.contains(hint)), "{}", before.screen);
-        assert_eq!(before.rows.iter().filter_map(Row::at).max(), Some(app.at()), "{}", before.screen);
+        assert_eq!(before.rows.iter().filter_map(Row::at).max(), Some(app.clock_time()), "{}", before.screen);
         assert_eq!(colour_of_count(&asked), colour(StyleRole::Title));
 
         forward(&mut app);

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use regex_lite::Regex;
-use retryscope::tui::ControlFlow;
+use retryscope_screen::internal::keys::ControlFlow;
 
 use crate::support;
 use crate::tui::lesson::page_where;
@@ -30,7 +30,7 @@ fn the_keys_of_the_tutorial_lead_where_it_says() {
             app.advance(Duration::from_secs(30));
         } else {
             let shown = screen(&app);
-            assert!(shown.contains(&part[2]) && app.at() == app.trace().end(), "{}\n{shown}", &part[2]);
+            assert!(shown.contains(&part[2]) && app.clock_time() == app.trace().end(), "{}\n{shown}", &part[2]);
             results += 1;
         }
     }
@@ -46,7 +46,7 @@ fn the_exercise_in_the_guide_to_the_talk_reaches_the_times_that_it_names() {
     let number = &find(r"page (\d+) has finished", section).expect("a page")[1];
     let steps = section.split("\n\n").find(|text| text.starts_with("1. ")).expect("the steps");
     let mut app = page_where(|lesson| lesson.title().starts_with(&format!("{number}/")));
-    let page_before = (app.lesson_state().page(), app.at());
+    let page_before = (app.lesson_state().page(), app.clock_time());
 
     let mut times_checked = 0;
     for step in steps.lines() {
@@ -57,11 +57,11 @@ fn the_exercise_in_the_guide_to_the_talk_reaches_the_times_that_it_names() {
         }
         if let Some(time) = find(r"(\d\d):(\d\d)", step) {
             let [minutes, seconds] = [&time[1], &time[2]].map(|part| part.parse::<u64>().expect("digits"));
-            assert_eq!(app.at().as_ms(), (60 * minutes + seconds) * 1_000, "{step}\n{}", screen(&app));
+            assert_eq!(app.clock_time().as_ms(), (60 * minutes + seconds) * 1_000, "{step}\n{}", screen(&app));
             times_checked += 1;
         }
     }
 
     assert_eq!(times_checked, 2);
-    assert_eq!(app.lesson().map(|lesson| (lesson.page(), app.at())), Some(page_before));
+    assert_eq!(app.lesson().map(|lesson| (lesson.page(), app.clock_time())), Some(page_before));
 }

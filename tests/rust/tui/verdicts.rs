@@ -4,8 +4,8 @@ use ratatui::buffer::Buffer;
 use ratatui::style::Modifier;
 use retryscope::model::{Fault, Scenario, Strategy, gallery};
 use retryscope::trace::OutcomeKind;
-use retryscope::tui::app::App;
-use retryscope::tui::theme::{Appearance, Theme};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::theme::{Appearance, Theme};
 
 use crate::support::effort;
 use crate::tui::paint::{at_end, case, open, open_at, paint, press, press_unchecked, row, screen, text, words};
@@ -116,15 +116,15 @@ fn the_key_bar_and_the_status_line_stay_in_place_while_the_clock_runs() {
                 (row(&buffer, size.1 - 1), status)
             };
             let at_start = places(&app);
-            while app.at() < app.end_of_run() {
-                let key = if app.trace().events_at(app.at()).is_empty() { "]" } else { "→" };
+            while app.clock_time() < app.end_of_run() {
+                let key = if app.trace().events_at(app.clock_time()).is_empty() { "]" } else { "→" };
                 press_unchecked(&mut app, key);
                 let (key_bar, status) = places(&app);
-                assert_eq!(status, at_start.1, "{opener:?} at {}", app.at());
-                if app.at() == app.end_of_run() && !opener.starts_with('c') {
+                assert_eq!(status, at_start.1, "{opener:?} at {}", app.clock_time());
+                if app.clock_time() == app.end_of_run() && !opener.starts_with('c') {
                     assert!(key_bar.starts_with(" → summary  4 see the fix  x what if  "), "{key_bar}");
                 } else {
-                    assert_eq!(key_bar, at_start.0, "{opener:?} at {}", app.at());
+                    assert_eq!(key_bar, at_start.0, "{opener:?} at {}", app.clock_time());
                 }
             }
         }

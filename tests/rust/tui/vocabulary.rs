@@ -4,8 +4,8 @@ use ratatui::layout::Size;
 use ratatui::style::{Color, Modifier};
 use regex_lite::Regex;
 use retryscope::model::gallery;
-use retryscope::tui::app::App;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::theme::Appearance;
 
 use crate::tui::paint::{SIZE, app, at_end, opened, paint, press_unchecked, row, sampled, text, words};
 
@@ -20,7 +20,7 @@ const LARGE: (u16, u16) = (130, 44);
 
 /// Presses the keys, and returns the jargon on the screen that they lead to.
 fn jargon_after(app: &mut App, keys: &str, jargon: &Regex) -> Option<String> {
-    app.resized(Size::new(LARGE.0, LARGE.1));
+    app.set_terminal_size(Size::new(LARGE.0, LARGE.1));
     press_unchecked(app, keys);
     app.finish_tasks();
     let shown = text(&paint(app, LARGE));
@@ -103,7 +103,7 @@ fn every_screen_states_its_point_in_a_headline() {
         ("e ← ← 2", "depends on the client timeout and the commit delay."),
     ] {
         let mut app = opened();
-        app.resized(Size::new(SIZE.0, SIZE.1));
+        app.set_terminal_size(Size::new(SIZE.0, SIZE.1));
         press_unchecked(&mut app, keys);
         app.finish_tasks();
         let buffer = paint(&app, SIZE);

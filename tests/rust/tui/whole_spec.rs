@@ -7,10 +7,11 @@ use std::process::Output;
 
 use retryscope::lesson::Talk;
 use retryscope::model::Scenario;
-use retryscope::tui::app::{App, SaveRequest};
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::screens::reply::SaveRequest;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::paint::{open_file, press, press_unchecked, screen};

@@ -11,10 +11,11 @@ use std::fmt::Write as _;
 use insta::assert_snapshot;
 use retryscope::model::{Scenario, Text, gallery};
 use retryscope::sim::simulate;
-use retryscope::trace::{Observed, Snapshot};
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::theme::Appearance;
+use retryscope::trace::Observed;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::screens::why::state::Why;
+use retryscope_screen::internal::theme::Appearance;
 
 use crate::support::effort::is_thorough;
 use crate::tui::paint::{
@@ -169,15 +170,12 @@ fn a_recorded_duplicate_gets_the_recipe_too() {
     }
 }
 
-/// A case's outcome, and the causes of its last charge.
-#[expect(deprecated, reason = "the released explainer keeps working")]
+/// A case's outcome, and its causes.
 fn explanation(case: &str, scenario: &Scenario) -> String {
     let trace = simulate(scenario).expect("a short run");
     let mut text = format!("{case}: {}\n", trace.worst());
-    if let Some(charge) = Snapshot::at(&trace, trace.end()).ledger.last() {
-        for link in retryscope::trace::cause::chain(&trace, charge.id, trace.end()) {
-            writeln!(text, "  {} {}: {}", link.at, link.title, link.sentence).expect("a string");
-        }
+    for link in Why::new(&trace, trace.end()).links {
+        writeln!(text, "  {} {}", link.at, link.sentence).expect("a string");
     }
     text
 }

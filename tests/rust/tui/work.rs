@@ -8,11 +8,11 @@ use retryscope::model::task::Args;
 use retryscope::model::{AgentId, Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope::sim::live::{FaultSchedule, Live};
 use retryscope::trace::{Message, Payload, Trace, work};
-use retryscope::tui::app::App;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::live::Feed;
-use retryscope::tui::theme::Appearance;
-use retryscope::tui::view::SIZE_MIN;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::frame::window::SIZE_MIN;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::runs::live_feed::Feed;
+use retryscope_screen::internal::theme::Appearance;
 
 use crate::tui::paint::{open, paint, press, press_unchecked};
 use crate::tui::sample::staggered;
@@ -71,9 +71,9 @@ fn a_step_of_the_clock_costs_the_same_however_long_the_run_is() {
         press(&mut app, keys);
         paint(&app, (120, 40));
         for key in [">", "<", "]", "["] {
-            let before = app.at();
+            let before = app.clock_time();
             let cost = counted(|| press_unchecked(&mut app, key));
-            assert!(cost <= 100 && app.at() != before, "{key} on {keys:?}: {cost}");
+            assert!(cost <= 100 && app.clock_time() != before, "{key} on {keys:?}: {cost}");
         }
     }
 }

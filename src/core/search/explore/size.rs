@@ -32,11 +32,6 @@ use crate::search::walk::{PlanNode, PlanWalk, every_plan_while};
 use crate::sim::{EVENTS_MAX, Simulator};
 use crate::trace::{Event, EventKind};
 
-/// Whether the estimated size of the search is at most [`Bounds::PLANS_MAX`].
-pub fn is_affordable(scenario: &Scenario, bounds: &Bounds) -> bool {
-    is_spec_affordable(&RunSpec::from_scenario(scenario.clone()), bounds)
-}
-
 pub(in crate::search) fn is_spec_affordable(spec: &RunSpec, bounds: &Bounds) -> bool {
     let participants = &spec.participants();
     let size = if worst_case_of_faults_fits(participants, bounds) {
@@ -56,12 +51,8 @@ fn worst_case_of_faults_fits(participants: &Participants<'_>, bounds: &Bounds) -
     plans.saturating_mul(guessed_pause_factor(participants.scenario, bounds.pauses)) <= Bounds::PLANS_MAX
 }
 
-/// Estimates the size of the search. Stops counting above [`Bounds::PLANS_MAX`].
-pub fn estimate(scenario: &Scenario, bounds: &Bounds) -> u64 {
-    highest_estimate(&RunSpec::from_scenario(scenario.clone()).participants(), bounds)
-}
-
-fn highest_estimate(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
+/// An upper estimate of the work of a search within `bounds`.
+pub fn highest_estimate(participants: &Participants<'_>, bounds: &Bounds) -> u64 {
     // Counting the critical delays of a long run could take minutes, so start with a rough estimate.
     let rough = estimate_from_run_length(participants, bounds);
     if rough > Bounds::PLANS_MAX {

@@ -6,32 +6,23 @@
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use crate::model::FaultPlan;
 use crate::model::spec::RunSpec;
-use crate::model::{FaultPlan, Scenario};
 use crate::search::bounds::Bounds;
 use crate::search::walk::{Target, every_plan_while};
 use crate::trace::{Event, OutcomeKind, Verdict};
 
 /// How far a sweep goes.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum SweepUntil {
+pub enum SweepUntil {
+    /// Every plan is run.
     LastPlan,
     /// Stops at the first plan with a forbidden outcome.
     FirstFailure,
 }
 
-/// Runs the scenario's policy under every plan within `bounds`.
-pub fn sweep(
-    scenario: &Scenario,
-    bounds: &Bounds,
-    is_forbidden: fn(OutcomeKind) -> bool,
-    stop: &AtomicBool,
-) -> SweepResult {
-    run_plans(&RunSpec::from_scenario(scenario.clone()), bounds, is_forbidden, SweepUntil::LastPlan, stop)
-}
-
 /// Like [`sweep`], for a [`RunSpec`].
-pub(crate) fn run_plans(
+pub fn run_plans(
     spec: &RunSpec,
     bounds: &Bounds,
     is_forbidden: fn(OutcomeKind) -> bool,
@@ -162,14 +153,10 @@ pub struct SweepResult {
 }
 
 impl SweepResult {
-    pub(crate) const fn passes(&self) -> bool {
+    /// Whether the task can complete, and every run was simulated and had an allowed outcome.
+    pub const fn passes(&self) -> bool {
         let always_gives_up = self.never_works.is_some();
         self.is_harmless() && !always_gives_up
-    }
-
-    /// Whether the policy passes. An inconclusive sweep is not a pass.
-    pub const fn is_right(&self) -> bool {
-        self.passes()
     }
 
     /// Whether every run was simulated, and none is a failure. A policy that always gives up can still be harmless.

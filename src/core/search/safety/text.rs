@@ -121,11 +121,4 @@ impl Failure {
         }
         Some(culprit.describe(&self.spec))
     }
-
-    /// For a crash: the state that the agent must save, and how to say so in a scenario file. `None` if the trigger is
-    /// not [`Trigger::Crash`], or if no saved state prevents the failure.
-    pub fn hint(&self) -> Option<String> {
-        let Trigger::Crash(agent) = self.trigger else { return None };
-        crash::hint(&self.spec, agent, None)
-    }
 }

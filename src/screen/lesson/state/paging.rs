@@ -22,7 +22,7 @@ impl LessonState {
     }
 
     /// Turns to the next page. Returns `false` on a last page.
-    pub(crate) fn turn_to_next_page(&mut self) -> bool {
+    pub fn turn_to_next_page(&mut self) -> bool {
         // Paging on from a quiz's results starts the review, in which the first answer follows the results.
         if self.page().kind == PageKind::Results && self.is_quiz_hiding_answers() {
             self.start_quiz_review();

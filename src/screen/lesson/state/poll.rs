@@ -124,7 +124,7 @@ impl LessonState {
     }
 
     /// The pane to highlight on an answer page, because it has the evidence about the option that is explained.
-    pub(crate) fn evidence_pane(&self) -> Option<Pane> {
+    pub fn evidence_pane(&self) -> Option<Pane> {
         if self.page().kind != PageKind::Answer {
             return None;
         }
@@ -287,7 +287,7 @@ impl Poll {
     }
 
     /// The number of hands and phone votes in the current round.
-    pub(crate) fn turnout_this_round(&self) -> u32 {
+    pub fn turnout_this_round(&self) -> u32 {
         self.turnout(self.round())
     }
 

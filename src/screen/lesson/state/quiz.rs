@@ -65,7 +65,7 @@ impl LessonState {
     }
 
     /// Whether a quiz is being taken. Only in that phase do the pages start with a question and end with the results.
-    pub(crate) fn is_quiz_hiding_answers(&self) -> bool {
+    pub fn is_quiz_hiding_answers(&self) -> bool {
         matches!(self.pages[..], [Page { kind: PageKind::Question, .. }, .., Page { kind: PageKind::Results, .. }])
     }
 

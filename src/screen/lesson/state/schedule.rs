@@ -15,7 +15,7 @@ const TOLERANCE_S: u64 = 20;
 
 /// The times of the talk timer at which a page should appear and be turned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Slot {
+pub struct Slot {
     from_s: u64,
     until_s: u64,
 }

@@ -31,7 +31,7 @@ use super::{Cell, Grid, Sets};
 
 impl Grid {
     /// The grid for `spec` in which the presets keep their own settings, as in a lesson's summary.
-    pub(crate) fn with_unchanged_presets(spec: &RunSpec) -> Self {
+    pub fn with_unchanged_presets(spec: &RunSpec) -> Self {
         GridBuilder::new(spec).build(spec)
     }
 

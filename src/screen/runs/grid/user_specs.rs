@@ -98,9 +98,12 @@ mod tests {
 
     #[test]
     fn the_scenarios_own_contract_comes_first_and_each_other_once() {
-        assert_eq!(Grid::new(base()).contracts().len(), Contract::names().len());
+        assert_eq!(
+            Grid::with_unchanged_presets(&RunSpec::from_scenario(base())).contracts().len(),
+            Contract::names().len()
+        );
         let mine = Contract { name: retryscope_core::model::Text::new("mine"), ..Contract::default() };
-        let grid = Grid::new(Scenario { contract: mine.clone(), ..base() });
+        let grid = Grid::with_unchanged_presets(&RunSpec::from_scenario(Scenario { contract: mine.clone(), ..base() }));
         assert_eq!(grid.contracts().len(), Contract::names().len() + 1);
         assert_eq!((&grid.contracts()[0], grid.contract_index()), (&mine, 0));
     }
@@ -108,7 +111,7 @@ mod tests {
     #[test]
     fn a_custom_strategy_survives_a_change_of_contract() {
         let mine = Strategy { name: retryscope_core::model::Text::new("mine"), ..Strategy::presets()[1].clone() };
-        let mut grid = Grid::new(Scenario { strategy: mine, ..base() });
+        let mut grid = Grid::with_unchanged_presets(&RunSpec::from_scenario(Scenario { strategy: mine, ..base() }));
         grid.chosen.strategy = 0;
         for contract in [&grid.contracts()[3], &grid.base.contract] {
             let again = grid.with_contract_and_sets(contract.clone(), Sets::default());

@@ -228,43 +228,9 @@ impl AdviceState {
 // The released API. `Scenario` and `Advice` cannot hold circumstances, or a pinned or hashed key, so these methods
 // convert from and to the types that the app uses.
 impl AdviceState {
-    /// Prefills the answers from a scenario.
-    pub fn new(scenario: Scenario) -> Self {
-        Self::prefilled_from(&RunSpec::from_scenario(scenario))
-    }
-
     /// The client and the service that the answers describe.
     pub const fn scenario(&self) -> &Scenario {
         &self.scenario
-    }
-
-    /// The advice to save as a checklist. `None` until the search for a fix has ended.
-    pub fn advice_to_save(&self) -> Option<&Advice> {
-        // The user can preview the fix, which changes the answers to those of a fixed client. Their real client still
-        // needs the fix, so save the advice from before the preview.
-        if let Some(own) = &self.advice_before_fix {
-            return Some(own.advice.results());
-        }
-        self.completed_advice()
-    }
-
-    /// Whether the answers should be kept if the user reopens the screen while watching `run`. They are kept if `run`
-    /// is the latest result of [`Self::open`] or, before that, the run given to [`Self::new`]. The comparison ignores
-    /// faults.
-    #[deprecated = "the program no longer uses it"]
-    pub fn is_about(&self, run: &Scenario) -> bool {
-        self.keeps_answers_for(&RunSpec::from_scenario(run.clone()))
-    }
-
-    /// Returns an example run for the user to watch. The answers are kept when the user comes back from watching it.
-    ///
-    /// | The search has found | The example is |
-    /// |---|---|
-    /// | A failing run | That run |
-    /// | That the client is safe | A lost response, which the client survives |
-    /// | Neither | A run without a fault |
-    pub fn open(&mut self) -> Scenario {
-        self.leave_for_example_run().to_scenario()
     }
 }
 

@@ -201,7 +201,7 @@ impl Challenges {
     }
 
     /// Each challenge with its status: `None` if unsolved, otherwise whether the solution was optimal.
-    pub(crate) fn iter_with_status(&self) -> impl ExactSizeIterator<Item = (&Challenge, Option<bool>)> {
+    pub fn iter_with_status(&self) -> impl ExactSizeIterator<Item = (&Challenge, Option<bool>)> {
         self.all.iter().zip(&self.progress_keys).map(|(spec, key)| (spec.challenge(), self.progress.get(key).copied()))
     }
 
@@ -213,7 +213,7 @@ impl Challenges {
         HEADINGS.iter().find(|(first_index, _)| *first_index == index).map(|(_, heading)| *heading)
     }
 
-    pub(crate) fn selected_challenge(&self) -> &Challenge {
+    pub fn selected_challenge(&self) -> &Challenge {
         self.selected_spec().challenge()
     }
 

@@ -7,7 +7,6 @@ use rayon::prelude::*;
 use retryscope_core::model::strategy::Verify;
 
 use crate::explain::wording;
-use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::grid::{Cell, Grid};
 use crate::runs::side_by_side::{Row, Runs};
 
@@ -50,15 +49,6 @@ impl Compare {
     /// The cell of the selected row. A recorded run has no cell, so it gets the one that the screen opened on.
     pub fn base(&self) -> Cell {
         self.runs.rows[self.runs.row].cell.unwrap_or(self.opened_from)
-    }
-
-    /// The cell with the adjacent fault if strategies are compared, or with the adjacent strategy if faults are.
-    pub fn neighbour(&self, grid: &Grid, way: StepDirection) -> Cell {
-        let cell = self.base();
-        match self.by {
-            CompareBy::Strategies => Cell { fault: wrapping_step(cell.fault, grid.faults.len(), way), ..cell },
-            CompareBy::Faults => Cell { strategy: wrapping_step(cell.strategy, grid.strategies.len(), way), ..cell },
-        }
     }
 }
 

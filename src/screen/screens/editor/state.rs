@@ -16,7 +16,6 @@ use form::NUMBERING_FIELDS;
 pub use form::{Row, RowKind, ValueKind, rows, shown};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::json::Errors;
-use retryscope_core::model::{FaultPlan, Scenario};
 use serde_json::{Value, json};
 
 use crate::keys::step::StepDirection;
@@ -54,7 +53,7 @@ pub struct Edit {
 
 impl Edit {
     /// Edits the fields of `spec` below the JSON pointer `part`, or all of them if `part` is empty.
-    pub(crate) fn from_spec(spec: &RunSpec, part: &'static str) -> Self {
+    pub fn from_spec(spec: &RunSpec, part: &'static str) -> Self {
         let original_document = spec.to_expanded_json();
         let rows = editable_rows(&original_document, part);
         let history = vec![spec.clone()];
@@ -73,7 +72,7 @@ impl Edit {
         }
     }
 
-    pub(crate) fn spec(&self) -> &RunSpec {
+    pub fn spec(&self) -> &RunSpec {
         &self.history[self.current]
     }
 
@@ -85,12 +84,12 @@ impl Edit {
         &self.rows
     }
 
-    pub(crate) fn selected_row(&self) -> &Row {
+    pub fn selected_row(&self) -> &Row {
         &self.rows[self.cursor.min(self.rows.len() - 1)]
     }
 
     /// The number of changed values.
-    pub(crate) fn change_count(&self) -> usize {
+    pub fn change_count(&self) -> usize {
         let current = self.spec().to_expanded_json();
         document::count_differences(
             self.original_document.pointer(self.editable_part).unwrap_or(&Value::Null),
@@ -127,7 +126,7 @@ impl Edit {
 
     /// Changes the field to its next or previous valid value. On an "add" button, a step forward adds an item. On a
     /// `Member`, either direction switches between yes and no.
-    pub(crate) fn step_value(&mut self, way: StepDirection) {
+    pub fn step_value(&mut self, way: StepDirection) {
         let row = self.selected_row().clone();
         match &row.kind {
             RowKind::Addition if way == StepDirection::Forward => return self.add_item(&row),
@@ -161,7 +160,7 @@ impl Edit {
     }
 
     /// Applies the typed text and returns whether it is valid. Invalid text stays for correction.
-    pub(crate) fn apply_typed_text(&mut self) -> bool {
+    pub fn apply_typed_text(&mut self) -> bool {
         let Some(text) = self.typed.clone() else { return false };
         let row = self.selected_row().clone();
         let edited = self.spec_with(&row.pointer, |target| *target = steps::parse_typed(&row, &text));
@@ -344,37 +343,4 @@ fn numbered_item(sample: &Value, n: u64) -> Value {
         outage["from"] = "0s".into();
     }
     item
-}
-
-// Compatibility: released methods that use a `Scenario` or its fault plan. The screens use a `RunSpec` instead.
-impl Edit {
-    pub fn new(scenario: &Scenario) -> Self {
-        Self::from_spec(&RunSpec::from_scenario(scenario.clone()), "")
-    }
-
-    /// Edits only the fields below the JSON pointer `part`, excluding its name.
-    pub fn within(scenario: &Scenario, part: &'static str) -> Self {
-        Self::from_spec(&RunSpec::from_scenario(scenario.clone()), part)
-    }
-
-    /// The edited run as a `Scenario`, which cannot hold the list of circumstances, or a pinned or hashed key.
-    pub fn scenario(&self) -> &Scenario {
-        self.spec().settings()
-    }
-
-    /// Replaces the fault plan without adding an undo step.
-    #[deprecated = "the program no longer uses it"]
-    pub fn show_under(&mut self, plan: FaultPlan) {
-        self.replace_without_undo(self.spec().edited(|parts| parts.base_scenario.fault.plan = plan));
-    }
-
-    /// Replaces the fault plan as one undo step.
-    pub fn set_plan(&mut self, plan: FaultPlan) {
-        self.push_undo_step(self.spec().edited(|parts| parts.base_scenario.fault.plan = plan));
-    }
-
-    /// Replaces the whole scenario as one undo step.
-    pub fn replace(&mut self, scenario: Scenario) {
-        self.replace_spec(RunSpec::from_scenario(scenario));
-    }
 }

@@ -26,12 +26,6 @@ impl Ledger {
         self.deliveries.iter().any(|delivery| delivery.effects == 0)
     }
 
-    /// Whether a delivery got a response such as "202 Accepted", and has not taken effect.
-    #[deprecated = "the program no longer uses it"]
-    pub fn has_queued_work(&self) -> bool {
-        self.deliveries.iter().any(|delivery| delivery.effects == 0 && delivery.response.outcome == Outcome::Accepted)
-    }
-
     /// Whether a delivery got no response, or a timeout, and has not taken effect. The service may still be handling
     /// it, so the lab uses its longest default wait.
     pub fn has_unanswered_work(&self) -> bool {

@@ -4,8 +4,6 @@
 
 use std::collections::HashSet;
 
-use retryscope_core::trace::Verdict;
-
 use super::{Outcome, Response};
 
 /// Bounds on the number of effects of one task.
@@ -14,14 +12,6 @@ use super::{Outcome, Response};
 pub struct EffectRange {
     pub min: u32,
     pub max: u32,
-}
-
-impl EffectRange {
-    /// The verdict that holds throughout the range, if there is one.
-    pub fn verdict(self) -> Option<Verdict> {
-        let verdict = Verdict::of(self.min);
-        (verdict == Verdict::of(self.max)).then_some(verdict)
-    }
 }
 
 /// Bounds the effects of one task from its responses alone.

@@ -13,7 +13,7 @@ use crate::lab::engine::{CallEnd, CallHooks, Engine, LookupEnd, parse_charge_id_
 
 /// An operation of the mock API.
 #[derive(Debug)]
-pub enum ApiRequest {
+pub(crate) enum ApiRequest {
     /// Creates a charge.
     Charge { key: Option<String>, args: Args },
     /// Lists up to `limit` charges. Without a limit, retrieves exactly one.
@@ -24,7 +24,7 @@ pub enum ApiRequest {
 
 /// The result of a successful [`ApiRequest`].
 #[derive(Debug)]
-pub enum ApiResponse {
+pub(crate) enum ApiResponse {
     /// The charge, and whether this is a replay. The charge is `None` if a crash stored the key without its effect.
     Made(Option<Charge>, bool),
     One(Charge),
@@ -35,7 +35,7 @@ pub enum ApiResponse {
 
 impl ApiRequest {
     /// Runs the request through the fault plan and the service. Returns `None` if the connection is to be reset.
-    pub async fn execute(
+    pub(crate) async fn execute(
         self,
         engine: &Engine,
         headers: &HeaderMap,
@@ -87,13 +87,13 @@ impl ApiResponse {
 }
 
 /// A request for one charge, such as `ch_1`. The id of a Stripe payment intent, such as `pi_1`, is not accepted.
-pub fn retrieve(id: &str) -> Result<ApiRequest, ApiError> {
+pub(crate) fn retrieve(id: &str) -> Result<ApiRequest, ApiError> {
     let id = parse_charge_id_only(id).ok_or_else(no_such_charge)?;
     Ok(ApiRequest::Look { query: Query::Charge(id), limit: None })
 }
 
 /// A request for a page of charges. `limit` is the query parameter of that name.
-pub fn list(query: Query, limit: Option<&str>, default_limit: usize) -> Result<ApiRequest, ApiError> {
+pub(crate) fn list(query: Query, limit: Option<&str>, default_limit: usize) -> Result<ApiRequest, ApiError> {
     Ok(ApiRequest::Look { query, limit: Some(page_size(limit, default_limit)?) })
 }
 

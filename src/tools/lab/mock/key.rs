@@ -9,7 +9,7 @@ use crate::lab::engine::call::read_query;
 use crate::lab::engine::key::{FoundKey, KeySources, VendorRule};
 
 /// Reads the `Idempotency-Key` header, quoted as in the IETF draft or bare as at Stripe.
-pub fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
+pub(crate) fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
     let key = find_valid(VendorRule::standard(), KeySources { headers, payload: &Value::Null, query: &Value::Null })?;
     Ok(key.as_ref().and_then(FoundKey::value_if_service_reads_it).map(str::to_owned))
 }

@@ -1,7 +1,7 @@
 //! The mock payment service as an MCP server, over Streamable HTTP and stdio.
 
 pub(in crate::lab) mod http;
-pub(in crate::lab) mod server;
+pub(crate) mod server;
 mod sessions;
 mod stateless;
 mod stdio;

@@ -34,11 +34,6 @@ pub struct StdioLab {
 }
 
 impl StdioLab {
-    /// Starts serving on new threads: as a proxy if there is a server, otherwise as the mock.
-    pub fn open(setup: Setup, server: Option<ServerProcess>) -> io::Result<Self> {
-        Self::open_with(setup, server, Options::default())
-    }
-
     /// Like [`StdioLab::open`], with options.
     pub fn open_with(setup: Setup, server: Option<ServerProcess>, options: Options) -> io::Result<Self> {
         let engine = Engine::with_options(setup, options);
@@ -77,16 +72,6 @@ impl StdioLab {
             _socket: socket,
             _lab_thread: lab_thread,
         })
-    }
-
-    /// Serves until the client or the lab closes the connection, the time limit passes or a signal arrives.
-    pub fn run(
-        &self,
-        options: &SessionOptions,
-        signals: &Signals,
-        record_file: Option<RecordFile>,
-    ) -> io::Result<LabResult> {
-        self.run_with(options, signals, record_file, || Ok(()))
     }
 
     /// Like [`StdioLab::run`], and calls `on_poll` regularly.

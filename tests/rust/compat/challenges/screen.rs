@@ -1,10 +1,10 @@
 //! The challenges and the saved progress of earlier releases, on screen.
 
 use retryscope::challenge::{Kind, facts};
-use retryscope::tui::challenges::{Challenges, Progress};
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::screens::challenges::state::{Challenges, Progress};
+use retryscope_screen::internal::theme::Appearance;
 
-use super::library::{earlier, earlier_of_kind};
+use super::grading::{earlier, earlier_of_kind, with_rules};
 use crate::core::challenges::Mark;
 use crate::support::effort::sampled;
 use crate::support::text::assert_contains;
@@ -36,7 +36,7 @@ fn progress_saved_under_the_former_titles_still_counts() {
     ] {
         let challenges = Challenges::new(Vec::new(), Progress::from([(saved.to_owned(), true)]));
 
-        let (solved, _) = challenges.each().find(|(_, mark)| mark.is_some()).expect(saved);
+        let (solved, _) = challenges.iter_with_status().find(|(_, mark)| mark.is_some()).expect(saved);
 
         assert_eq!(&*solved.name, today);
     }
@@ -57,7 +57,7 @@ fn the_mark_of_a_removed_challenge_stays_in_the_progress() {
 fn the_target_is_shown_in_full_at_60x18() {
     for challenge in earlier_of_kind(Kind::Read) {
         let target: Vec<String> =
-            facts(&challenge.truth().expect("a short run")).iter().map(ToString::to_string).collect();
+            facts(&with_rules(&challenge).target_run().expect("a short run")).iter().map(ToString::to_string).collect();
 
         let app = open_own(challenge);
 

@@ -9,8 +9,8 @@ use retryscope::export::page;
 use retryscope::lesson::Talk;
 use retryscope::model::text::escape_markup;
 use retryscope::model::{Scenario, Time, gallery};
-use retryscope::tui::lesson::{LessonState, PageKind};
 use retryscope_core::internal::recipe;
+use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
 use retryscope_screen::internal::offers_next_steps;
 use retryscope_screen::internal::runs::pace::Pace;
 use retryscope_screen::internal::runs::schedule::{PlaybackRange, PlaybackSchedule};
@@ -120,7 +120,7 @@ fn shows(section: &str, sentence: &str) -> bool {
 fn lesson_pages() -> Vec<(LessonState, &'static str)> {
     let pages = std::iter::successors(Some(lesson()), |page| {
         let mut next = page.clone();
-        if !next.forward() {
+        if !next.turn_to_next_page() {
             next.chapter_forward();
         }
         (next.page() != page.page()).then_some(next)
@@ -153,7 +153,7 @@ fn the_page_of_a_long_run_is_small_and_self_contained() {
 fn each_page_of_the_lesson_has_its_link_its_words_and_only_its_own_code() {
     for (page, section) in lesson_pages() {
         let prefix = if page.is_advanced() { "advanced-" } else { "" };
-        assert_eq!(between(section, "id=\"", "\""), format!("{prefix}{}", page.progress().0));
+        assert_eq!(between(section, "id=\"", "\""), format!("{prefix}{}", page.page_number_and_count().0));
         let staging = page.staging();
         for sentence in staging.headline.iter().chain(page.narration()).chain(&staging.source) {
             assert!(shows(section, sentence), "{sentence}: {section}");

@@ -10,11 +10,11 @@ use regex_lite::Regex;
 use retryscope::export::screen::Screen;
 use retryscope::export::{cast, svg};
 use retryscope::model::Time;
-use retryscope::tui::app::App;
-use retryscope::tui::lesson::{LessonState, PageKind};
-use retryscope::tui::picture::Picture;
-use retryscope::tui::theme::{Appearance, Theme};
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
+use retryscope_screen::internal::theme::{Appearance, Theme};
+use retryscope_screen::internal::widgets::picture::Picture;
 use serde_json::Value;
 
 use self::named_parts::Part;

@@ -1,8 +1,9 @@
 //! The built-in lesson about other tasks: it keeps only the pages and the sentences that are true of them.
 
 use retryscope::lesson::{Talk, full_text, starter, warnings};
+use retryscope::model::Scenario;
 use retryscope::model::Task;
-use retryscope_core::internal::lesson::reworded_name_and_value;
+use retryscope_core::internal::circumstance::{Circumstance, CircumstanceKind};
 use serde_json::{Value, json};
 
 const LOST_OPERATION: &str = "A hashed key also mistakes";
@@ -18,6 +19,16 @@ fn last_beat(text: &str, title: &str) -> Value {
     let file: Value = serde_json::from_str(text).unwrap();
     let chapter = file["chapters"].as_array().unwrap().iter().find(|chapter| chapter["title"] == title).expect(title);
     chapter["beats"].as_array().unwrap().last().unwrap().clone()
+}
+
+/// The argument that the model rewords in this task, and its wording in the retry.
+pub(crate) fn reworded_name_and_value(task: &Task) -> [String; 2] {
+    let scenario = Scenario { task: task.clone(), ..Scenario::presets().next().unwrap() };
+    let Circumstance::Rewording(rewording) = CircumstanceKind::Rewording.with_default_options(&scenario) else {
+        panic!("a rewording");
+    };
+    let (name, value) = rewording.retry_arguments().iter().next().unwrap();
+    [name.clone(), value.as_str().unwrap().to_owned()]
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use retryscope::challenge::{self, Challenge};
+use retryscope::challenge::Challenge;
 use retryscope::lesson::{Talk, full_text, starter, warnings};
 use retryscope::model::{Scenario, Task};
 use retryscope_core::internal::challenge::ChallengeSpec;
@@ -73,12 +73,13 @@ fn the_schema_and_the_reader_agree_on_the_forms_of_a_field() {
 fn a_file_may_name_its_schema_in_a_string() {
     type Accepts = fn(&str) -> bool;
     let scenario = run().to_string();
+    let challenge = include_str!("../../../data/releases/c728acd9/files/challenge-starter.json");
     let readers: [(&str, &str, Accepts); 5] = [
         ("lesson schema", starter(), |text| Talk::from_json(text).is_ok()),
         ("schema", &scenario, |text| RunSpec::from_json(text).is_ok()),
         ("schema", &scenario, |text| Scenario::from_json(text).is_ok()),
-        ("challenge schema", challenge::STARTER, |text| ChallengeSpec::from_json(text).is_ok()),
-        ("challenge schema", challenge::STARTER, |text| Challenge::from_json(text).is_ok()),
+        ("challenge schema", challenge, |text| ChallengeSpec::from_json(text).is_ok()),
+        ("challenge schema", challenge, |text| Challenge::from_json(text).is_ok()),
     ];
     for (command, text, accepts) in readers {
         let schema = printed_schema(command);

@@ -1,10 +1,10 @@
 //! Scores when people come late, leave early or skip a question.
 
 use crossterm::event::KeyCode;
-use retryscope::tui::app::App;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::picture::Picture;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::internal::widgets::picture::Picture;
 use serde_json::json;
 
 use super::{form, question, retryscope};

@@ -116,7 +116,7 @@ fn a_cancellation_reaches_the_server_which_need_not_respond() {
     until(&lab, |_| shop.state().received.len() == 1);
     buyer.post(&cancellation()).unwrap();
     assert_eq!(shop.state().received, [hang, cancellation()]);
-    lab.engine.finish(lab.engine.run());
+    lab.engine.finish(lab.engine.run_number());
     assert_eq!((verdict(&lab), lab.engine.error()), (None, None));
 }
 

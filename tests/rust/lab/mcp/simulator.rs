@@ -142,7 +142,7 @@ fn assert_agreement(scenario: &Scenario) {
     let client = Client::begin(lab.address);
     let mut agent = Agent { lab: &lab, trace: &trace, client, calls: BTreeMap::new(), last: None, lookup: None };
     agent.replay(scenario);
-    lab.engine.finish(lab.engine.run());
+    lab.engine.finish(lab.engine.run_number());
     let (ledger, reported) = outcome(&trace);
     let (own, text) = lab.engine.inspect(|live, _| outcome(live.trace()));
     let name = format!("{} under {} with {}", scenario.strategy.name, scenario.fault.name, scenario.contract.name);

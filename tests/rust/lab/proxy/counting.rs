@@ -14,7 +14,7 @@ fn effects_of_the_previous_run_are_not_counted() {
     drop(stream);
     lab.engine.reset(None);
     assert_eq!(exchange(&lab, &slow).expect("a response").status, 201);
-    lab.engine.finish(lab.engine.run());
+    lab.engine.finish(lab.engine.run_number());
     assert_eq!((shop.orders(), charges(&lab)), (2, 1), "{}", story_of(&lab));
 }
 
@@ -34,7 +34,7 @@ fn a_request_that_writes_nothing_is_no_task() {
     assert!(has_remark(&summary, Remark::ReadOnlyRoute));
     let lab = open_proxy(&url, count(), setup("none"), synchronous());
     assert_eq!(exchange(&lab, &request("POST", "/length", "", "")).expect("a response").status, 200);
-    lab.engine.finish(lab.engine.run());
+    lab.engine.finish(lab.engine.run_number());
     assert_eq!(finish(&lab).doubts, [Doubt::CountIncomplete]);
 }
 
@@ -76,7 +76,7 @@ fn count_errors_are_reported() {
     let lost = Some(Count::new("GET /orders", "/nowhere").expect("a count"));
     let lab = in_front_of(shop.address, "POST /orders", lost, setup("none"));
     assert_eq!(order(&lab, None).expect("a response").status, 201);
-    lab.engine.finish(lab.engine.run());
+    lab.engine.finish(lab.engine.run_number());
     let error = lab.engine.error().expect("it says so");
     assert!(error.contains("found nothing at \"/nowhere\", expected a list"), "{error}");
     // The record keeps the error.
@@ -91,7 +91,7 @@ fn count_errors_are_reported() {
         let mine = Count { headers, ..Count::new("GET /mine", "").expect("a count") };
         let lab = in_front_of(shop.address, "POST /orders", Some(mine), setup("none"));
         assert_eq!(order(&lab, None).expect("a response").status, 201);
-        lab.engine.finish(lab.engine.run());
+        lab.engine.finish(lab.engine.run_number());
         assert_eq!(lab.engine.error().is_some(), error);
     });
 }
@@ -259,7 +259,7 @@ fn the_total_is_exact_under_concurrency() {
                 scope.spawn(|| assert_eq!(order(&lab, None).expect("a response").status, 201));
             }
         });
-        lab.engine.finish(lab.engine.run());
+        lab.engine.finish(lab.engine.run_number());
         assert_eq!((shop.orders(), charges(&lab)), (CLIENTS + CLIENTS / 3, CLIENTS + CLIENTS / 3));
     }
 }

@@ -31,15 +31,6 @@ fn upstream_options_are_validated() {
     for wrong in ["", "POST", "/orders", "post /orders", "POST orders", "POST /a?b", "P\u{e4} /a"] {
         assert!(wrong.parse::<Pattern>().is_err(), "{wrong}");
     }
-    let read = |pointer: &str, body: &str| Count::new("GET /orders?all=1", pointer)?.read(body.as_bytes());
-    assert_eq!((read("/data", r#"{"data": [1, 2]}"#), read("", "[1, 2, 3]")), (Ok(2), Ok(3)));
-    assert_eq!(read("/page/total", r#"{"page": {"total": 7}}"#), Ok(7));
-    let found = read("/total", r#"{"data": []}"#).expect_err("nothing is there");
-    assert_eq!(
-        found,
-        r#"GET /orders?all=1: found nothing at "/total", expected a list or a non-negative integer; select one with --pointer"#
-    );
-    assert!(read("", "<html>").is_err() && read("", "-1").is_err() && read("", "{}").is_err());
     assert!(Count::new("POST /rpc {}", "").is_ok() && Count::new("GET /orders {}", "").is_err());
     assert!(Count::new("POST /orders", "").is_err() && Count::new("GET /orders", "data").is_err());
 }
@@ -71,7 +62,7 @@ fn each_fault_applies_to_the_upstream() {
                 (true, r#"{"id":1,"key":null}"#)
             );
         }
-        lab.engine.finish(lab.engine.run());
+        lab.engine.finish(lab.engine.run_number());
         assert_eq!((shop.orders(), charges(&lab)), (final_count, final_count), "{fault}: in the end");
         assert_eq!(lab.engine.error(), None, "{fault}");
     }
@@ -88,7 +79,7 @@ fn a_late_request_arrives_after_its_client_has_gone() {
     until(&lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 0);
     assert_eq!(order(&lab, None).expect("a response").status, 201);
     assert_eq!(shop.orders(), 1);
-    lab.engine.finish(lab.engine.run());
+    lab.engine.finish(lab.engine.run_number());
     assert_eq!((shop.orders(), charges(&lab)), (2, 2));
 }
 
@@ -102,7 +93,7 @@ fn an_interrupt_does_not_wait_for_a_hung_service() {
     until(&lab, |lab| lab.engine.inspect(|live, _| live.upstream_in_flight()) == 1);
     let began = Instant::now();
     lab.engine.hurry();
-    lab.engine.finish(lab.engine.run());
+    lab.engine.finish(lab.engine.run_number());
     assert!(began.elapsed() < Duration::from_secs(20), "the normal limit is 30 s");
     assert_eq!(lab.engine.error().as_deref(), Some("the service had not responded to 1 request when the run ended"));
 }
@@ -178,7 +169,7 @@ fn oversized_requests_and_an_unreachable_service_are_reported() {
     assert_eq!(error.as_deref(), Some("the service cannot be reached"), "no client is to blame");
     // An unmatched request, such as a health check, gets the same status.
     assert_eq!(exchange(&lab, &request("GET", "/orders", "", "")).expect("a response").status, 502);
-    lab.engine.finish(lab.engine.run());
+    lab.engine.finish(lab.engine.run_number());
     assert_eq!(charges(&lab), 0);
 }
 

@@ -336,12 +336,11 @@ fn a_retry_under_one_key_may_be_signed_anew_in_its_query() {
 /// Two orders overlap, and the count rises by one. It rises again when the first order is retried under a new key or
 /// login. If the service dropped the second order, both effects are the first one's.
 #[test]
-#[expect(deprecated, reason = "a released function")]
 fn an_overlapping_attempt_that_its_retry_cannot_deduplicate_is_no_pass() {
-    use retryscope::evidence::{Counting, Identity, Ledger, Outcome, Response, caller};
+    use retryscope::evidence::{Counting, Identity, Ledger, Outcome, Response};
 
     let order = |number: &str| Identity::new("POST /orders", &json!({ "order": number })).with_name(Some(number));
-    let logged_in = |token| order("1").with_caller(caller([("authorization", token)]));
+    let logged_in = |token| order("1").with_credentials(&[("authorization", token)]);
     let keyed = |key| order("1").with_key(Some(key));
     for [attempt, retry] in [["a", "b"].map(keyed), ["Bearer a", "Bearer b"].map(logged_in)] {
         let success = Response::new(Outcome::Success);

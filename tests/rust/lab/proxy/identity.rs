@@ -9,7 +9,7 @@ fn a_replay_is_no_second_effect() {
     assert!(order(&lab, Some("order-7")).is_err());
     let again = order(&lab, Some("order-7")).expect("a response");
     assert_eq!((again.status, again.head.contains("idempotent-replayed: true")), (201, true));
-    lab.engine.finish(lab.engine.run());
+    lab.engine.finish(lab.engine.run_number());
     assert_eq!((shop.orders(), charges(&lab)), (1, 1));
     assert_eq!(lab.engine.inspect(|live, _| (live.calls(), live.keys(), live.replays())), (2, 1, 1));
 }

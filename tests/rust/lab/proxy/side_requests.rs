@@ -256,7 +256,7 @@ fn a_retried_login_passes_because_the_fault_moves_on() {
 
 /// The kind and the tool of each finding in the record of the lab's run.
 fn imported_findings(lab: &Lab) -> Value {
-    lab.engine.finish(lab.engine.run());
+    lab.engine.finish(lab.engine.run_number());
     let report = import_json(lab.engine.inspect(|live, _| record::to_text(live.trace())));
     report["findings"].as_array().unwrap().iter().map(|finding| json!([finding["kind"], finding["tool"]])).collect()
 }

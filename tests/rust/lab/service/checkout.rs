@@ -156,7 +156,7 @@ fn a_late_or_slow_confirmation_sees_the_current_state() {
                 assert_eq!(post(&lab, "payment_intents/pi_lab_1/cancel", "")["status"], "canceled");
             }
             confirm(2);
-            lab.engine.finish(lab.engine.run());
+            lab.engine.finish(lab.engine.run_number());
             assert_eq!(charges(&lab), usize::from(!is_cancelled));
         }
     }

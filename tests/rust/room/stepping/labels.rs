@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use retryscope::model::{TICK, Time};
-use retryscope::tui::ControlFlow;
-use retryscope::tui::app::{Overlay, Screen};
-use retryscope::tui::keys::KeyContext;
-use retryscope::tui::lesson::{Page, PageKind};
+use retryscope_screen::internal::app::{Overlay, Screen};
+use retryscope_screen::internal::keys::Context;
+use retryscope_screen::internal::keys::ControlFlow;
+use retryscope_screen::internal::lesson::state::{Page, PageKind};
 
 use super::{Speaker, Start, speakers};
 use crate::tui::paint::key;
@@ -36,13 +36,16 @@ fn has_done(speaker: &Speaker, before: &Before, name: &str, label: &str) -> bool
         "next" | "start" => !has_stayed && speaker.page().is_some(),
         "page" => !has_stayed && !app.is_animating() && !speaker.says_paused(),
         "back" => !has_stayed || speaker.screen() != before.screen,
-        "skip" => has_stayed && !app.is_animating() && !speaker.says_paused() && app.at() >= before.at,
-        "play" | "play on" => has_stayed && app.is_animating() && app.at() >= before.at,
-        "pause" => has_stayed && speaker.says_paused() && app.at() == before.at,
-        "replay" => has_stayed && app.is_animating() && (app.screen == Screen::Summary || app.at() == Time::ZERO),
+        "skip" => has_stayed && !app.is_animating() && !speaker.says_paused() && app.clock_time() >= before.at,
+        "play" | "play on" => has_stayed && app.is_animating() && app.clock_time() >= before.at,
+        "pause" => has_stayed && speaker.says_paused() && app.clock_time() == before.at,
+        "replay" => {
+            has_stayed && app.is_animating() && (app.screen == Screen::Summary || app.clock_time() == Time::ZERO)
+        }
         "tick" | "event" | "step back" => {
             let is_forward = matches!(name, "→" | ">" | "]");
-            let (earlier, later) = if is_forward { (before.at, app.at()) } else { (app.at(), before.at) };
+            let (earlier, later) =
+                if is_forward { (before.at, app.clock_time()) } else { (app.clock_time(), before.at) };
             let is_right_size = earlier <= later && (matches!(name, "[" | "]") || later.since(earlier) <= TICK);
             let has_moved = speaker.clock() != before.clock;
             has_stayed && speaker.says_paused() && is_right_size && (has_moved || speaker.says_limit(name))
@@ -55,9 +58,9 @@ fn has_done(speaker: &Speaker, before: &Before, name: &str, label: &str) -> bool
         "code" | "hide" => has_stayed && speaker.screen() != before.screen,
 
         "strategy" | "pick a strategy and a fault" => {
-            app.key_context() == KeyContext::Run && Some(app.grid().chosen.strategy) == index_of_digit
+            app.active_key_context() == Context::Run && Some(app.grid().chosen.strategy) == index_of_digit
         }
-        "open" => app.key_context() == KeyContext::Run,
+        "open" => app.active_key_context() == Context::Run,
         "compare" => app.screen == Screen::Compare,
         "what if" => app.screen == Screen::WhatIf,
         "summary" => app.screen == Screen::Summary,
@@ -98,8 +101,12 @@ fn every_key_on_the_bar_does_what_its_label_says() {
                 break;
             }
             let was_repeat = speaker.last_key == *name && speaker.since_last_key.as_millis() <= 100;
-            let before =
-                Before { page: speaker.page(), at: speaker.app.at(), clock: speaker.clock(), screen: screen.clone() };
+            let before = Before {
+                page: speaker.page(),
+                at: speaker.app.clock_time(),
+                clock: speaker.clock(),
+                screen: screen.clone(),
+            };
 
             speaker.press_after(0, name);
 

@@ -5,8 +5,8 @@ use proptest::sample::{Index, select};
 use ratatui::buffer::Buffer;
 use retryscope::model::Time;
 use retryscope::trace::{EventKind, Trace};
-use retryscope::tui::app::App;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::json;
 
 use crate::support::generators::{sensible, times};
@@ -122,7 +122,7 @@ proptest! {
         // If it has room for one run, that is the changed run, which comes last.
         prop_assert!(keys == "x" || (traces.len() > 1 && runs.len() == traces.len()), "{}", text(&buffer));
         for (rows, trace) in runs.iter().rev().zip(traces.into_iter().rev()) {
-            assert_true(rows, trace, app.at(), &text(&buffer));
+            assert_true(rows, trace, app.clock_time(), &text(&buffer));
         }
     }
 }
@@ -137,7 +137,7 @@ fn every_effect_of_the_16_runs_is_drawn_once() {
             let runs = read(&buffer);
             assert_eq!(runs.len(), 4);
             for (rows, trace) in runs.iter().zip(app.visible_runs()) {
-                assert_true(rows, trace, app.at(), &text(&buffer));
+                assert_true(rows, trace, app.clock_time(), &text(&buffer));
                 let drawn = rows.iter().filter(|(_, words)| words.contains("▶ ch_")).count();
                 assert_eq!(drawn, trace.ledger().len(), "{}", text(&buffer));
             }

@@ -1,9 +1,9 @@
 //! The lesson's last page: the one summary, its runs, and the questions from the audience.
 
 use retryscope::model::{Scenario, Time};
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::grid::Cell;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::runs::grid::Cell;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::json;
 
 use super::{forward, lesson, page, play_out, present};
@@ -49,9 +49,9 @@ fn every_run_can_be_selected_stepped_through_and_left() {
         let mut app = last_page();
         let cell = app.grid().cells().find(|cell| app.grid().scenario(*cell) == scenario).expect("a cell");
         press(&mut app, &format!("↑ {} {} Enter", "↓ ".repeat(cell.fault), "← ".repeat(3 - cell.strategy)));
-        assert_eq!((app.screen, app.at(), app.trace().scenario()), (Screen::Run, Time::ZERO, &scenario));
+        assert_eq!((app.screen, app.clock_time(), app.trace().scenario()), (Screen::Run, Time::ZERO, &scenario));
         press(&mut app, "→");
-        assert!(app.at() > Time::ZERO);
+        assert!(app.clock_time() > Time::ZERO);
         press(&mut app, ["Esc", "s", "End →", "End PgDn"][index % 4]);
         assert!(is_on_last_page(&app), "{}", screen(&app));
         assert_eq!(app.grid().choice, cell, "the selection stays");

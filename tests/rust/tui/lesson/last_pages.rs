@@ -2,11 +2,11 @@
 
 use retryscope::lesson::{Talk, full_text};
 use retryscope::model::Task;
-use retryscope::tui::app::App;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::what_if::WhatIfQuestion;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::{each_page, lesson, present, start};

@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use retryscope::lesson::Talk;
-use retryscope::tui::app::{App, Medium};
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::app::player::show_position;
+use retryscope_screen::internal::frame::input::Medium;
+use retryscope_screen::internal::lesson::state::LessonState;
 use retryscope_screen::internal::page_schedule;
 use retryscope_screen::internal::runs::schedule::PlaybackSchedule;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::{Value, json};
 
 use crate::tui::paint::{find, paint, text};

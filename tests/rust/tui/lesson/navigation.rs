@@ -1,9 +1,9 @@
 //! Getting around the lesson: pages, chapters, the menu, and the ways out and back.
 
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::keys::KeyContext;
-use retryscope::tui::lesson::{LessonState, PageKind};
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::keys::Context;
+use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::json;
 
 use super::{
@@ -66,13 +66,13 @@ fn screens_opened_over_a_page_return_to_it() {
 fn explore_opens_the_same_run_and_f5_resumes_the_page() {
     let mut app = page_named("Naive retry");
     let page_before = page(&app);
-    let at = app.at();
+    let at = app.clock_time();
     let before = screen(&app);
     press(&mut app, EXPLORE);
-    assert_eq!((app.key_context(), app.at()), (KeyContext::Run, at), "the same run at the same clock");
+    assert_eq!((app.active_key_context(), app.clock_time()), (Context::Run, at), "the same run at the same clock");
     press(&mut app, "4 f End");
     press(&mut app, "F5");
-    assert_eq!((page(&app), app.at(), screen(&app)), (page_before, at, before.clone()));
+    assert_eq!((page(&app), app.clock_time(), screen(&app)), (page_before, at, before.clone()));
     // A clicker sends F5 to start a presentation.
     press_in_vain(&mut app, "F5");
 }
@@ -104,7 +104,7 @@ fn braces_move_by_chapter() {
 
 #[test]
 fn home_and_end_reach_the_first_page_and_the_summary_from_any_page() {
-    let (_, pages) = lesson().lesson_state().progress();
+    let (_, pages) = lesson().lesson_state().page_number_and_count();
     for (key, expected) in [("Home", 1), ("End", pages)] {
         for from in sampled(1..=pages, 4) {
             let mut app = lesson();
@@ -113,7 +113,7 @@ fn home_and_end_reach_the_first_page_and_the_summary_from_any_page() {
                 press_unchecked(&mut app, "→");
             }
             press_unchecked(&mut app, key);
-            assert_eq!((page(&app), app.wake()), (expected, None), "{key} on page {from}");
+            assert_eq!((page(&app), app.time_to_next_advance()), (expected, None), "{key} on page {from}");
             assert_eq!(app.screen == Screen::Summary, key == "End");
         }
     }
@@ -137,17 +137,15 @@ fn end_stops_at_the_summary_before_a_closing_slide_or_else_at_the_last_page() {
 }
 
 #[test]
-#[expect(deprecated, reason = "a released function")]
 fn paging_stops_on_the_summary_which_links_to_the_advanced_chapters() {
-    let unstaged = LessonState::with_advanced_chapters(retryscope::lesson::Lesson::built_in());
-    for state in [LessonState::built_in(), LessonState::built_in_short(), unstaged] {
+    for state in [LessonState::built_in(), LessonState::built_in_short()] {
         let mut app = start(state);
-        let (_, pages) = app.lesson_state().progress();
+        let (_, pages) = app.lesson_state().page_number_and_count();
         press_unchecked(&mut app, &"→ ".repeat(4 * pages));
         assert_eq!((app.screen, page(&app)), (Screen::Summary, pages));
         let link = app.lesson_state().links()[0];
         press(&mut app, &format!("{} Enter", link.key));
-        assert!(app.lesson_state().is_advanced() && app.lesson_state().progress().0 == 1);
+        assert!(app.lesson_state().is_advanced() && app.lesson_state().page_number_and_count().0 == 1);
         press(&mut app, "←");
         assert_eq!((app.screen, page(&app)), (Screen::Summary, pages));
     }
@@ -202,7 +200,7 @@ fn the_quiz_in_the_menu_leaves_the_lesson_as_it_was() {
     press(&mut app, &key);
     let before = screen(&app);
     press(&mut app, QUIZ);
-    assert!(app.lesson_state().is_quiz() && screen(&app).contains("Question 1/"), "{}", screen(&app));
+    assert!(app.lesson_state().is_quiz_hiding_answers() && screen(&app).contains("Question 1/"), "{}", screen(&app));
     assert!(screen(&app).contains("Esc back"), "{}", screen(&app));
     press(&mut app, "1 →");
     confirm(&mut app, "Esc");
@@ -210,7 +208,7 @@ fn the_quiz_in_the_menu_leaves_the_lesson_as_it_was() {
 
     press(&mut app, QUIZ);
     assert_eq!(app.lesson_state().poll().picked, None, "it starts afresh");
-    let questions = app.lesson_state().items().count();
+    let questions = app.lesson_state().questions_with_polls().count();
     for _ in 0..questions {
         let key = right(&app);
         press(&mut app, &format!("{key} →"));

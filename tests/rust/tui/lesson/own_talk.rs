@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use retryscope::lesson::{Talk, from_str, full_text, quizzes};
 use retryscope::model::{Scenario, Task};
-use retryscope::tui::app::App;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::notes_view;
-use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::lesson::quiz_about;
 use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::terminal::notes_window;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::json;
 
 use super::navigation::QUIZ;
@@ -35,7 +35,7 @@ fn lesson_from(scenario: &Scenario, state: LessonState) -> App {
 }
 
 fn assert_no_payment(app: &App, size: (u16, u16)) {
-    let notes = notes_view::lines(Some(&app.presenter_notes()), 200);
+    let notes = notes_window::lines(Some(&app.presenter_notes()), 200);
     let notes: Vec<String> = notes.into_iter().map(|(_, line)| line).collect();
     let shown = format!("{}\n{}", text(&paint(app, size)), notes.join("\n")).to_lowercase();
     for word in ["acme", "charg", "ch_", "$49", "task-42", "{{"] {
@@ -59,7 +59,7 @@ fn no_page_about_another_task_mentions_the_payment() {
             }
             if is_question(app.lesson_state()) {
                 press(app, "1 PgDn");
-                while let Some(wait) = app.wake() {
+                while let Some(wait) = app.time_to_next_advance() {
                     assert_no_payment(app, SIZE);
                     app.advance(wait.max(Duration::from_millis(500)));
                 }
@@ -125,7 +125,7 @@ fn a_retold_challenge_keeps_its_progress() {
     let mut app = own_talk(TICKET);
     app.analysis.challenges.progress.insert("The missing charge".to_owned(), true);
     press(&mut app, "j");
-    let solved = app.challenges().each().filter(|(_, status)| status.is_some());
+    let solved = app.challenges().iter_with_status().filter(|(_, status)| status.is_some());
     assert_eq!(solved.map(|(challenge, _)| &*challenge.name).collect::<Vec<_>>(), ["The missing support ticket"]);
 }
 
@@ -179,7 +179,7 @@ fn sms(body: &str) -> Task {
 
 fn shows_reworded_retry(app: &App) -> bool {
     let run = app.trace();
-    run.spec().rewording().is_some() && run.tally().timeouts > 0 && app.at() == run.end()
+    run.spec().rewording().is_some() && run.tally().timeouts > 0 && app.clock_time() == run.end()
 }
 
 #[test]

@@ -1,12 +1,13 @@
 //! Checks that hold for every page of the lesson.
 
-use retryscope::lesson::Lesson;
+use retryscope::lesson::Talk;
 use retryscope::model::Text;
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::lesson::{LessonState, PageKind};
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
 
 use super::{each_page, is_question, lesson, start, without_page_number};
 use crate::support::folders;
+use crate::support::main_lesson;
 use crate::tui::paint::{SIZE, built_in_lesson, paint, press, press_unchecked, sampled, screen, text, words};
 use crate::tui::sizes::APPEARANCES;
 use crate::tui::stage::Stage;
@@ -37,7 +38,7 @@ fn chapter_slug(lesson: &LessonState) -> String {
 
 #[test]
 fn the_title_bar_counts_the_main_pages_and_names_a_question_from_the_audience() {
-    let (_, pages) = lesson().lesson_state().progress();
+    let (_, pages) = lesson().lesson_state().page_number_and_count();
     let mut number = 0;
     each_page(lesson(), |app| {
         number += 1;
@@ -120,16 +121,15 @@ fn the_stage_stays_in_place_whatever_is_answered() {
 }
 
 #[test]
-#[expect(deprecated, reason = "a released function")]
 fn the_large_view_keeps_the_stage() {
     for appearance in sampled(APPEARANCES, 6) {
         let mut app = App::with_lesson(built_in_lesson(), appearance).expect("short runs");
-        assert!(!app.is_large_on((200, 55).into()));
+        assert!(!app.wants_large_type());
         press_unchecked(&mut app, "g");
         each_page(app, |app| {
             for size in sampled([(60, 18), SIZE, (200, 55)], 3) {
                 let buffer = paint(app, size);
-                assert!(app.is_large_on(size.into()));
+                assert!(app.wants_large_type());
                 assert!(!shows_run(app) || Stage::below(&buffer, 0).is_some(), "{}", text(&buffer));
             }
         });
@@ -140,7 +140,7 @@ fn the_large_view_keeps_the_stage() {
 fn a_lesson_without_staging_shows_changes_only_for_a_new_strategy() {
     let mut introduced = Vec::new();
     let mut diffs = 0;
-    each_page(start(LessonState::new(Lesson::built_in())), |app| {
+    each_page(start(LessonState::new(main_lesson())), |app| {
         if app.screen != Screen::Run {
             return;
         }
@@ -190,7 +190,7 @@ fn the_agent_column_does_not_answer_an_open_question() {
 #[test]
 fn a_lesson_with_overlong_text_can_still_be_presented() {
     let long = Text::new(&"lengthy ".repeat(240));
-    let mut lesson = Lesson::advanced();
+    let mut lesson = Talk::built_in().lesson;
     lesson.title = long.clone();
     for beat in &mut lesson.beats {
         beat.say = vec![long.clone()];

@@ -2,9 +2,9 @@
 
 use retryscope::lesson::{Talk, full_text};
 use retryscope::model::{Fault, Strategy, Task};
-use retryscope::tui::ControlFlow;
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::lesson::{LessonState, PageKind};
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::keys::ControlFlow;
+use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
 use serde_json::{Value, json};
 
 use super::{each_page, first_question, lesson, page_where, start};
@@ -63,9 +63,9 @@ fn esc_returns_from_the_summary_to_the_page_or_the_explored_run() {
     for keys in ["", "m ↓ Enter", "m ↓ Enter p", "x 2 Enter"] {
         let mut app = mid_talk();
         press(&mut app, keys);
-        let before = (app.lesson().is_some(), app.trace().scenario().clone(), app.at());
+        let before = (app.lesson().is_some(), app.trace().scenario().clone(), app.clock_time());
         press(&mut app, "s Esc");
-        assert_eq!((app.lesson().is_some(), app.trace().scenario().clone(), app.at()), before, "{keys}");
+        assert_eq!((app.lesson().is_some(), app.trace().scenario().clone(), app.clock_time()), before, "{keys}");
     }
 }
 
@@ -87,7 +87,7 @@ fn a_prepared_question_in_the_middle_of_the_talk_keeps_the_place() {
 fn q_asks_first_after_the_first_page() {
     for open in [lesson, with_closing_page] {
         each_page(open(), |app| {
-            let (page, _) = app.lesson_state().progress();
+            let (page, _) = app.lesson_state().page_number_and_count();
             if app.lesson_state().is_advanced() || page > 1 {
                 press_in_vain(app, "q");
                 assert!(screen(app).contains("Press q again to quit"), "{}", screen(app));
@@ -109,7 +109,7 @@ fn q_asks_first_after_the_first_page() {
 #[test]
 fn the_vertical_arrows_turn_every_page_except_an_open_question() {
     let mut app = lesson();
-    let page = |app: &App| app.lesson_state().progress().0;
+    let page = |app: &App| app.lesson_state().page_number_and_count().0;
     press(&mut app, "↓");
     assert_eq!(page(&app), 2);
     press(&mut app, "↑");

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use retryscope::model::{SimDuration, Time};
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::keys::KeyContext;
-use retryscope::tui::lesson::PageKind;
-use retryscope::tui::theme::Appearance;
 use retryscope_screen::internal::app::player::enable_animation;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::keys::Context;
+use retryscope_screen::internal::lesson::state::PageKind;
+use retryscope_screen::internal::theme::Appearance;
 use retryscope_screen::internal::timed_key;
 use serde_json::json;
 
@@ -74,12 +74,12 @@ fn every_kind_of_clicker_follows_the_table_of_playback() {
 fn a_page_does_no_work_at_its_stop_or_while_paused_and_steps_from_the_time_on_screen() {
     let mut app = playing_page();
     app.advance(2 * SECOND);
-    let at = app.at();
+    let at = app.clock_time();
     press(&mut app, ">");
-    assert_eq!((app.at().since(at), app.wake()), (SimDuration::secs(1), None));
+    assert_eq!((app.clock_time().since(at), app.time_to_next_advance()), (SimDuration::secs(1), None));
     press(&mut app, "space");
     app.advance(MINUTE);
-    assert_eq!((app.at(), app.wake()), (Time::from_ms(30_000), None));
+    assert_eq!((app.clock_time(), app.time_to_next_advance()), (Time::from_ms(30_000), None));
 }
 
 #[test]
@@ -131,11 +131,11 @@ fn no_page_plays_for_long_or_moves_its_stage_or_has_more_than_nine_keys() {
         let is_incident = app.lesson_state().staging().source.is_some();
         app.advance(if is_incident { 14 * SECOND } else { 9 * SECOND });
         assert!(!app.is_animating(), "{start}");
-        assert_eq!(app.wake(), None, "{start}");
+        assert_eq!(app.time_to_next_advance(), None, "{start}");
         play_out(&mut app);
         let end = screen(&app);
         assert!(is_answer || stage_row(&start) == stage_row(&end), "{start}\n{end}");
-        assert!(!app.is_stepped(), "{end}");
+        assert!(!app.has_user_moved_clock(), "{end}");
         let bar = row(&paint(&app, (120, 24)), 23);
         assert!(bar.trim().split("  ").count() <= 9, "{end}");
     }
@@ -177,9 +177,9 @@ fn the_summary_plays_only_if_the_talk_leads_there() {
 #[test]
 fn a_held_key_stops_on_the_outcome_and_at_the_question_of_a_room() {
     let is_dropped = |app: &mut App, ms| {
-        let before = (app.screen, page(app), app.at());
+        let before = (app.screen, page(app), app.clock_time());
         timed_key(app, key("→"), Some(Duration::from_millis(ms)));
-        (app.screen, page(app), app.at()) == before
+        (app.screen, page(app), app.clock_time()) == before
     };
     let mut app = opened();
     assert!(!is_dropped(&mut app, 30));
@@ -209,7 +209,7 @@ fn a_move_of_a_game_travels_for_less_than_a_second_and_delays_no_key() {
         }
         assert_ne!(screen(&moving), screen(&still));
         moving.advance(Duration::from_millis(999));
-        assert_eq!((screen(&moving), moving.wake()), (screen(&still), None));
+        assert_eq!((screen(&moving), moving.time_to_next_advance()), (screen(&still), None));
     }
 }
 
@@ -242,10 +242,10 @@ fn the_question_stays_up_while_its_answer_plays() {
 #[test]
 fn ticks_move_the_clock_but_not_past_a_question() {
     let mut app = first_question();
-    let asked_at = app.at();
+    let asked_at = app.clock_time();
     for (keys, seconds_before) in [("< <", 2), (">", 1), (">", 0)] {
         press(&mut app, keys);
-        assert_eq!(app.at(), asked_at.back(SimDuration::secs(seconds_before)), "{keys}");
+        assert_eq!(app.clock_time(), asked_at.back(SimDuration::secs(seconds_before)), "{keys}");
     }
     press_in_vain(&mut app, ">");
     assert!(screen(&app).contains("The page ends here, at the question."), "{}", screen(&app));
@@ -257,9 +257,9 @@ fn a_page_continues_from_the_moment_of_the_previous_page() {
     let beats = json!([{ "run": run, "at": "4s", "say": ["One."] }, { "at": "end", "say": ["Two."] }]);
     let mut app = present(&beats, Appearance::default());
     press(&mut app, "< <");
-    assert!(app.is_stepped());
+    assert!(app.has_user_moved_clock());
     press(&mut app, "PgDn PgDn");
-    assert_eq!((app.at(), app.is_animating()), (Time::from_ms(4_000), true));
+    assert_eq!((app.clock_time(), app.is_animating()), (Time::from_ms(4_000), true));
 }
 
 #[test]
@@ -268,7 +268,7 @@ fn a_strategy_and_fault_can_be_picked_from_the_title_page() {
     press(&mut app, "2 ↓");
     let scenario = app.trace().scenario();
     assert_eq!((&*scenario.strategy.name, &*scenario.fault.name), ("verify-then-retry", "late-commit"));
-    assert_eq!(app.key_context(), KeyContext::Run);
+    assert_eq!(app.active_key_context(), Context::Run);
 }
 
 #[test]

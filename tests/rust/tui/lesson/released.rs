@@ -2,10 +2,10 @@
 
 use ratatui::style::Modifier;
 use retryscope::lesson::{Pane, Talk};
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::lesson::has_progress_bar;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::json;
 
 use super::{EXPLORE, each_page, present, start, turn_until};
@@ -52,7 +52,7 @@ fn every_page_of_a_released_lesson_shows_its_words_and_its_focus() {
             if app.screen == Screen::Run && app.slide().is_none() && lesson.staging().chat.is_none() {
                 let highlighted = highlighted(app);
                 for (pane, title) in TITLES {
-                    let is_focused = lesson.staging().focus.contains(&pane) || lesson.pane() == Some(pane);
+                    let is_focused = lesson.staging().focus.contains(&pane) || lesson.evidence_pane() == Some(pane);
                     assert_eq!(highlighted.contains(&pane), is_focused, "{release}, {}: {title}", lesson.title());
                 }
                 focused += lesson.staging().focus.len();

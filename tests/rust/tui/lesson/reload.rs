@@ -5,14 +5,14 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use retryscope::lesson::{Talk, warnings};
-use retryscope::tui::Program as _;
-use retryscope::tui::app::App;
-use retryscope::tui::ballot::Phones;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::runtime::Runtime;
+use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::app::broadcast::host_workshop;
 use retryscope_screen::internal::app::lesson_file::ReloadedLesson;
 use retryscope_screen::internal::app_of;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::lesson::voting::Phones;
+use retryscope_screen::internal::terminal::Program as _;
+use retryscope_screen::internal::terminal::runtime::Runtime;
 use retryscope_screen::internal::terminal::runtime::with_watched_lesson;
 use serde_json::{Value, json};
 

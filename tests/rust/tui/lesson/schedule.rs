@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use retryscope::lesson::Talk;
 use retryscope::model::SimDuration;
-use retryscope::tui::Program;
-use retryscope::tui::app::App;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::notes_view::NotesView;
-use retryscope::tui::presenter::{NotesFolder, Presenter};
-use retryscope::tui::runtime::Runtime;
-use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::lesson::chapter_duration;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::terminal::Program;
+use retryscope_screen::internal::terminal::notes_files::{NotesFolder, Presenter};
+use retryscope_screen::internal::terminal::notes_window::NotesView;
+use retryscope_screen::internal::terminal::runtime::Runtime;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::json;
 
 use super::{first_question, forward, start};

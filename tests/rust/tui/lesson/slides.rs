@@ -3,9 +3,9 @@
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::style::Color;
 use regex_lite::Regex;
-use retryscope::tui::app::App;
-use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::recipe;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::{EXPLORE, each_page, forward, page, page_named, present};

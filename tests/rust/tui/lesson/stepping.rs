@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use ratatui::layout::Size;
 use retryscope::model::{TICK, Time};
-use retryscope::tui::Program;
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::runtime::Runtime;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::terminal::Program;
+use retryscope_screen::internal::terminal::runtime::Runtime;
+use retryscope_screen::internal::theme::Appearance;
 use retryscope_screen::internal::{app_of, timed_key};
 use serde_json::json;
 
@@ -55,14 +55,14 @@ fn the_arrows_step_one_tick_after_each_key_that_pauses() {
         let mut app = playing_page();
         app.advance(2 * SECOND);
         press(&mut app, pause);
-        let paused_at = app.at();
+        let paused_at = app.clock_time();
         assert!(key_bar(&app).starts_with(" ←→ tick  [] event  space play  1-4 strategy"), "{}", key_bar(&app));
 
         press(&mut app, "→");
-        assert_eq!(app.at(), paused_at + TICK, "{pause}");
+        assert_eq!(app.clock_time(), paused_at + TICK, "{pause}");
 
         press(&mut app, "←");
-        assert_eq!(app.at(), paused_at, "{pause}");
+        assert_eq!(app.clock_time(), paused_at, "{pause}");
     }
 }
 
@@ -270,7 +270,7 @@ fn the_left_arrow_stays_at_the_start_and_names_the_key_that_turns_back() {
 
     press_in_vain(&mut app, "← [ ←");
 
-    assert_eq!(app.at(), Time::ZERO);
+    assert_eq!(app.clock_time(), Time::ZERO);
     assert!(key_bar(&app).contains("PgUp turns back."), "{}", key_bar(&app));
 }
 
@@ -321,19 +321,19 @@ fn stepping_lands_on_an_end_between_two_ticks() {
 
     hold(&mut app, "→");
 
-    assert_eq!(app.at(), Time::from_ms(10_500));
+    assert_eq!(app.clock_time(), Time::from_ms(10_500));
 }
 
 #[test]
 fn the_arrows_step_after_another_screen_or_a_jump() {
     for keys in ["x Esc", "space x Esc", "space m ↓ Enter Esc", "End Esc", "space Home Esc", "2 Esc", "space F5"] {
         let mut app = playing_page();
-        let left_at = app.at();
+        let left_at = app.clock_time();
         press_unchecked(&mut app, keys);
 
         press(&mut app, "→");
 
-        assert_eq!(app.at(), left_at + TICK, "{keys}");
+        assert_eq!(app.clock_time(), left_at + TICK, "{keys}");
         assert_eq!(state(&app), (2, "setup".to_owned(), false), "{keys}");
     }
 }
@@ -401,7 +401,7 @@ fn stepping_ends_at_every_question_before_its_answer() {
         hold(app, "→");
 
         assert_eq!(app.lesson_state().page(), question);
-        assert_eq!(app.at(), app.lesson_state().beat().at, "{question:?}");
+        assert_eq!(app.clock_time(), app.lesson_state().beat().at, "{question:?}");
         assert!(!app.shows_future(), "{question:?}");
     });
 }
@@ -477,10 +477,10 @@ fn only_the_digit_of_the_offered_fix_plays_its_run() {
 #[test]
 fn the_first_question_of_a_quiz_is_timed_from_its_appearance() {
     let quiz = retryscope::lesson::from_str(retryscope::lesson::quizzes()[0]).unwrap();
-    let mut app = start(retryscope::tui::lesson::LessonState::quiz(quiz));
+    let mut app = start(retryscope_screen::internal::lesson::state::LessonState::quiz(quiz));
     retryscope_screen::internal::app::player::enable_animation(&mut app);
     // The event loop reports only the time that the app has asked for.
-    app.advance(app.wake().expect("a timer"));
+    app.advance(app.time_to_next_advance().expect("a timer"));
 
     press(&mut app, "1 Enter");
 

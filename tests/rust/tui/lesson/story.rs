@@ -3,12 +3,12 @@
 use retryscope::lesson::{Slide, from_str, quizzes};
 use retryscope::model::strategy::KeyPolicy;
 use retryscope::model::{Contract, Fault, Scenario, Strategy};
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::code::Change;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::notes_view;
-use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::lesson::fold_statement;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::explain::code::Change;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::terminal::notes_window;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::json;
 
 use super::{EXPLORE, each_page, first_question, forward, is_question, lesson, page_named, page_where, present, start};
@@ -80,7 +80,7 @@ fn keys_are_not_mentioned_before_their_page() {
                 let shown = text(&paint(app, size)).to_lowercase();
                 assert!(!shown.contains("key") && !shown.contains("idempot"), "{shown}");
             }
-            let Some(earlier) = app.trace().event_before(app.at()) else { break };
+            let Some(earlier) = app.trace().event_before(app.clock_time()) else { break };
             app.set_clock(earlier);
         }
     });
@@ -92,7 +92,7 @@ fn no_page_or_note_names_a_path_in_the_repository() {
     let quizzes = quizzes().map(|text| LessonState::quiz(from_str(text).expect("a quiz")));
     for state in [built_in_lesson()].into_iter().chain(quizzes) {
         each_page(start(state), |app| {
-            let notes = notes_view::lines(Some(&app.presenter_notes()), 200).into_iter().map(|(_, line)| line);
+            let notes = notes_window::lines(Some(&app.presenter_notes()), 200).into_iter().map(|(_, line)| line);
             let shown = notes.chain([screen(app)]).collect::<Vec<_>>().join("\n");
             for path in ["docs/", "src/", "assets/", "tests/", ".md", "README"] {
                 assert!(!shown.contains(path), "{path}\n{shown}");
@@ -252,7 +252,7 @@ fn a_quiz_numbers_its_questions_and_answers_alike() {
     let quiz = from_str(quizzes()[0]).expect("a quiz");
     let mut quiz = LessonState::quiz(quiz);
     let mut titles = vec![quiz.title()];
-    while quiz.forward() {
+    while quiz.turn_to_next_page() {
         titles.push(quiz.title());
     }
     assert_eq!([&titles[0], &titles[5], &titles[6]], ["Question 1/6", "Question 6/6", "Results"]);
@@ -303,7 +303,7 @@ fn the_key_is_saved_on_one_page_and_resent_on_the_next_in_large_type() {
 #[test]
 fn the_short_lesson_has_20_pages_and_shows_the_pinned_key_under_a_late_request() {
     let mut app = start(LessonState::built_in_short());
-    assert_eq!(app.lesson_state().progress().1, 20);
+    assert_eq!(app.lesson_state().page_number_and_count().1, 20);
     super::turn_until(&mut app, |lesson| {
         let run = &lesson.beat().scenario;
         (&*run.strategy.name, &*run.fault.name) == ("pinned-key", "late-commit")

@@ -3,10 +3,10 @@
 use std::fmt::Debug;
 use std::time::Duration;
 
-use retryscope::tui::ControlFlow;
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::lesson::LessonState;
 use retryscope_screen::internal::app::player::enable_animation;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::keys::ControlFlow;
+use retryscope_screen::internal::lesson::state::LessonState;
 
 use super::{EXPLORE, each_page, first_question, forward, is_question, lesson, page, play_out};
 use crate::tui::paint::{press, press_in_vain, press_unchecked, sampled, screen};
@@ -31,7 +31,7 @@ fn place(app: &App) -> String {
 fn after_any_key_esc_or_a_page_key_returns_to_the_page() {
     let characters = ('!'..='~').filter(|key| !key.is_ascii_uppercase() || "CFPZ".contains(*key)).map(String::from);
     let keys: Vec<String> = NAMED.split(' ').map(str::to_owned).chain(characters).collect();
-    for (round, number) in sampled(1..=lesson().lesson_state().progress().1, 14).enumerate() {
+    for (round, number) in sampled(1..=lesson().lesson_state().page_number_and_count().1, 14).enumerate() {
         let page = on_page(number);
         let reopen = || App::with_lesson(page.lesson_state().clone(), page.look).expect("short runs");
         for key in staggered(&keys, 3, round) {
@@ -54,8 +54,9 @@ const NOWHERE_TO_GO: &str = " Nothing to go back to. m opens the menu.";
 fn page_clock_and_votes(app: &App) -> impl PartialEq + Debug + use<> {
     let shown = screen(app);
     let (above_key_bar, _) = shown.trim_end().rsplit_once('\n').expect("a key bar");
-    let votes: Vec<_> = app.lesson_state().items().map(|(.., poll)| (poll.picked, poll.hands.clone())).collect();
-    (app.lesson().map(LessonState::page), app.at(), app.player, votes, above_key_bar.to_owned())
+    let votes: Vec<_> =
+        app.lesson_state().questions_with_polls().map(|(.., poll)| (poll.picked, poll.hands.clone())).collect();
+    (app.lesson().map(LessonState::page), app.clock_time(), app.player, votes, above_key_bar.to_owned())
 }
 
 #[test]
@@ -87,7 +88,8 @@ fn esc_and_f5_in_any_order_leave_every_page_its_clock_and_its_votes_alone() {
         check(&mut app);
         play_out(&mut app);
         if is_question(app.lesson_state()) {
-            let counts_hands = app.lesson_state().items().any(|(.., poll)| poll.voted() > 0);
+            let counts_hands =
+                app.lesson_state().questions_with_polls().any(|(.., poll)| poll.turnout_this_round() > 0);
             press(&mut app, if counts_hands { "1 2 2" } else { "v 1 2 2" });
         }
         check(&mut app);
@@ -115,9 +117,9 @@ fn the_key_bar_says_for_a_moment_that_esc_has_nothing_to_go_back_to() {
         app.advance(SECOND);
         assert_eq!(screen(&app).lines().last().map(str::trim_end), Some(NOWHERE_TO_GO));
 
-        app.advance(app.wake().expect("a timer"));
+        app.advance(app.time_to_next_advance().expect("a timer"));
         assert_eq!(screen(&app), before);
-        assert_eq!(app.wake(), None);
+        assert_eq!(app.time_to_next_advance(), None);
     }
 }
 
@@ -153,7 +155,7 @@ fn a_clicker_leaves_a_run_that_was_opened_from_a_page_however_it_was_used() {
 fn arrows_on_the_run_of_a_page_never_show_the_ending() {
     let mut pages = 0;
     each_page(lesson(), |page| {
-        let (number, all) = page.lesson_state().progress();
+        let (number, all) = page.lesson_state().page_number_and_count();
         if number == 1 || number == all || page.lesson_state().is_advanced() || page.screen != Screen::Run {
             return;
         }
@@ -163,7 +165,7 @@ fn arrows_on_the_run_of_a_page_never_show_the_ending() {
             assert_eq!(app.screen, Screen::Run, "page {number}");
             press_unchecked(&mut app, "→");
         }
-        assert_eq!(app.lesson_state().progress().0, number);
+        assert_eq!(app.lesson_state().page_number_and_count().0, number);
         pages += 1;
     });
     assert!(pages > 16);
@@ -184,7 +186,7 @@ fn a_clicker_leaves_every_screen_that_a_stray_key_opens() {
     let either_key = ["j", "o", "j o", "w", "e", "y"].into_iter().flat_map(|stray| [(stray, "PgDn"), (stray, "PgUp")]);
     let with_own_pages = ["m", "d", "?"].into_iter().flat_map(|stray| [(stray, "PgUp"), (stray, "PgDn PgUp PgUp")]);
     for (stray, clicks) in sampled(either_key.chain(with_own_pages), 3) {
-        for number in [5, lesson().lesson_state().progress().1] {
+        for number in [5, lesson().lesson_state().page_number_and_count().1] {
             let mut app = on_page(number);
             // The summary has no one run to explain.
             if stray == "w" && app.screen == Screen::Summary {

@@ -3,10 +3,10 @@
 use ratatui::style::Modifier;
 use regex_lite::Regex;
 use retryscope::lesson::full_text;
-use retryscope::tui::app::Medium;
-use retryscope::tui::theme::Appearance;
 use retryscope_screen::internal::app::player::show_position;
+use retryscope_screen::internal::frame::input::Medium;
 use retryscope_screen::internal::page_schedule;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::{each_page, forward, is_question, lesson, page_named, page_where, present};
@@ -172,7 +172,7 @@ fn no_caption_spells_out_a_key_that_the_arrows_show_by_its_short_name() {
         let mut app = page_named(name);
         let key = app.trace().key_text(app.trace().ledger()[0].key.unwrap());
 
-        while app.at().as_ms() > 0 {
+        while app.clock_time().as_ms() > 0 {
             press(&mut app, "[");
 
             assert!(!screen(&app).contains(&key), "{}", screen(&app));
@@ -190,7 +190,7 @@ fn a_gauge_separates_every_countdown_from_a_sentence() {
         }
 
         let mut gauges = 0;
-        while app.at().as_ms() > 0 {
+        while app.clock_time().as_ms() > 0 {
             press(&mut app, "[");
 
             for entry in SIZES.into_iter().flat_map(|size| Stage::of(&app, size).agent()) {

@@ -6,13 +6,13 @@ use retryscope::advise::{Question, default_scenario};
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Contract, Fault, SimDuration};
 use retryscope::search::fix::NEVER;
-use retryscope::tui::challenges::Challenges;
 use retryscope_core::internal::advise::{
     SpecAdvice, all_questions, answer_text_in, is_relevant, service_title, spec_with_answers,
 };
 use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::internal::app::seat::SeatTemplate;
+use retryscope_screen::internal::screens::challenges::state::Challenges;
 use serde_json::json;
 
 use super::{PHONES, Phone};
@@ -244,7 +244,7 @@ fn two_taps_reach_any_preset() {
             phone.press("p");
             phone.tap(&service_title(&preset));
 
-            assert_eq!(phone.seat.app().advising().unwrap().scenario().contract, preset);
+            assert_eq!(phone.seat.app().advice_state().unwrap().scenario().contract, preset);
             assert!(phone.text().contains("Does the service accept"), "{}", phone.text());
         }
     }

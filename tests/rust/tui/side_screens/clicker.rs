@@ -1,7 +1,7 @@
 //! A speaker who has only a clicker in their hand gets back to the page.
 
 use ratatui::layout::Size;
-use retryscope::tui::app::{App, Screen};
+use retryscope_screen::internal::app::{App, Screen};
 
 use crate::tui::lesson::{each_page, is_question, lesson, page_named};
 use crate::tui::paint::{SIZE, press, press_unchecked, screen, secs};
@@ -30,7 +30,7 @@ fn every_key_of_a_clicker_leads_back_from_compare_and_what_if_on_every_page() {
             return;
         }
         let page = screen(app);
-        for (opens, returns) in staggered(trips.clone(), 8, app.lesson_state().progress().0) {
+        for (opens, returns) in staggered(trips.clone(), 8, app.lesson_state().page_number_and_count().0) {
             press_unchecked(app, opens);
             // A slide has no run to compare, and only says so.
             if app.lesson().is_some() {
@@ -83,7 +83,7 @@ fn the_forward_key_leads_back_from_deeper_screens_without_showing_the_summary() 
 fn the_forward_key_closes_the_help_and_the_details_after_their_last_page() {
     for (opens, last_page) in [("?", "Help  symbols"), ("d", "Details")] {
         let mut app = page_named("Naive retry");
-        app.resized(Size::new(SIZE.0, SIZE.1));
+        app.set_terminal_size(Size::new(SIZE.0, SIZE.1));
         let page = screen(&app);
         press(&mut app, opens);
 

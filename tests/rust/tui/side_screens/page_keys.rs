@@ -4,10 +4,10 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use ratatui::layout::Size;
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::keys::KeyContext;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::keys::Context;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::theme::Appearance;
 use retryscope_screen::internal::timed_key;
 
 use crate::tui::lesson::{first_question, lesson, page_named, turn_until};
@@ -33,7 +33,7 @@ impl Start {
 
     fn open(&self, path: &str) -> App {
         let mut app = App::with_lesson(self.lesson.clone(), Appearance::default()).expect("short runs");
-        app.resized(Size::new(SIZE.0, SIZE.1));
+        app.set_terminal_size(Size::new(SIZE.0, SIZE.1));
         press_unchecked(&mut app, self.keys);
         for name in path.split_whitespace() {
             press_to_open(&mut app, name);
@@ -56,7 +56,7 @@ impl Start {
                 let path = format!("{path} {name}");
                 let mut app = self.open(&path);
                 app.told = None;
-                route.push(format!("{:?} {:?}", app.screen, app.key_context()));
+                route.push(format!("{:?} {:?}", app.screen, app.active_key_context()));
                 route.dedup();
                 if !is_on_talk(&app) && seen.insert((route.clone(), screen(&app))) {
                     paths.push(path.clone());
@@ -81,14 +81,14 @@ fn says(app: &App, words: &str) -> bool {
 }
 
 fn is_on_talk(app: &App) -> bool {
-    let has_list = app.key_context() == KeyContext::Anywhere;
+    let has_list = app.active_key_context() == Context::Anywhere;
     app.lesson().is_some_and(|lesson| !lesson.is_advanced()) && app.overlay.is_none() && !has_list
 }
 
 /// A text field or a challenge. No quiz is within three keys of these pages.
 fn keeps_its_keys(app: &App) -> bool {
     let is_in_challenge = app.screen == Screen::Edit && app.analysis.challenges.opened().is_some();
-    app.overlay.is_none() && (is_in_challenge || app.key_context() == KeyContext::Typing)
+    app.overlay.is_none() && (is_in_challenge || app.active_key_context() == Context::Typing)
 }
 
 /// Whether a key of the path has changed the run in the editor.
@@ -187,11 +187,11 @@ fn a_page_key_does_its_own_job_before_it_returns() {
     {
         let mut app = page_named("Naive retry");
         press(&mut app, opens);
-        let place = (app.screen, app.key_context());
+        let place = (app.screen, app.active_key_context());
 
         press(&mut app, name);
 
-        assert_eq!((app.screen, app.key_context()), place, "{opens}, then {name}");
+        assert_eq!((app.screen, app.active_key_context()), place, "{opens}, then {name}");
     }
 }
 

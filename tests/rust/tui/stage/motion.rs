@@ -7,9 +7,9 @@ use regex_lite::Regex;
 use retryscope::model::{Scenario, TICK, Time};
 use retryscope::trace::world::Activity;
 use retryscope::trace::{EventKind, Snapshot};
-use retryscope::tui::app::App;
-use retryscope::tui::clock::next_stop;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::runs::clock::next_stop;
+use retryscope_screen::internal::theme::Appearance;
 
 use super::Stage;
 use super::reader::Row;
@@ -164,11 +164,11 @@ fn a_delayed_message_creeps_down_its_lane() {
 fn arrows_grow_between_ticks_during_playback() {
     for (seconds, head) in [(0, '▶'), (1, '▶'), (2, '◀'), (3, '◀')] {
         let mut app = open_at("naive-retry", "none", seconds);
-        let tick = app.at();
+        let tick = app.clock_time();
         press(&mut app, "space");
         let mut lengths = Vec::new();
-        while app.at() == tick {
-            let wait = app.wake().expect("playback");
+        while app.clock_time() == tick {
+            let wait = app.time_to_next_advance().expect("playback");
             assert!(wait <= Duration::from_millis(50), "{wait:?} between frames");
             let arrow = Stage::of(&app, (120, 40)).rows.into_iter().find(|row| row.in_flight.contains(head));
             lengths.extend(arrow.map(|row| row.in_flight.chars().count()));

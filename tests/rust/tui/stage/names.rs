@@ -42,7 +42,7 @@ fn only_a_rejected_key_or_argument_is_called_refused() {
             assert!(!shown(&app).contains("refuse"), "{}", shown(&app));
             assert!(keys == "w" || shown(&app).contains(name), "{name}\n{}", shown(&app));
         }
-        while let Some(earlier) = app.trace().event_before(app.at()) {
+        while let Some(earlier) = app.trace().event_before(app.clock_time()) {
             app.set_clock(earlier);
             assert!(!shown(&app).contains("refuse"), "{}", shown(&app));
         }

@@ -3,8 +3,8 @@
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Fault, Time};
 use retryscope::trace::Snapshot;
-use retryscope::tui::app::App;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::Stage;
@@ -36,7 +36,7 @@ fn any_strategy_that_pins_its_key_saves_once_and_resends_the_first_words_under_a
     let own = json!({ "name": "mine", "key": "pinned", "material": ["quantity"], "maxAttempts": 2 });
     for fault in Fault::all() {
         let app = page(&own, &fault.name);
-        let retries = usize::from(Snapshot::at(app.trace(), app.at()).attempts().len() > 1);
+        let retries = usize::from(Snapshot::at(app.trace(), app.clock_time()).attempts().len() > 1);
         let stage = Stage::of(&app, (160, 70));
         let agent = stage.agent();
         let screen = &stage.screen;

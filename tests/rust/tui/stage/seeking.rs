@@ -3,9 +3,9 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Position;
 use retryscope::model::Time;
-use retryscope::tui::Program;
-use retryscope::tui::app::App;
-use retryscope::tui::runtime::Runtime;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::terminal::Program;
+use retryscope_screen::internal::terminal::runtime::Runtime;
 
 use super::Stage;
 use super::reader::Row;
@@ -91,7 +91,7 @@ fn a_click_on_an_axis_pauses_playback_and_one_elsewhere_does_not() {
 #[test]
 fn no_click_seeks_past_an_open_question() {
     let app = first_question();
-    let asked_at = app.at();
+    let asked_at = app.clock_time();
     assert!(asked_at < app.trace().end());
     let mut window = Window::new(app, SIZE);
     let times: Vec<Time> = window.gutter().into_iter().map(|position| window.click(position)).collect();

@@ -3,9 +3,9 @@
 use proptest::prelude::*;
 use retryscope::model::{AgentId, SimDuration};
 use retryscope::trace::{EventKind, Message, Payload, Report, Response, Trace};
-use retryscope::tui::app::App;
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::what_if::WhatIfQuestion;
+use retryscope_screen::internal::app::App;
 
 use super::questions::answer;
 use super::select;

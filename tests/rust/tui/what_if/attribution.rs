@@ -2,9 +2,9 @@
 
 use proptest::prelude::*;
 use retryscope::trace::{EventKind, Message, Payload, Trace};
-use retryscope::tui::why::Why;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::steps::{self, StepKind};
+use retryscope_screen::internal::screens::why::state::Why;
 use serde_json::json;
 
 use super::questions::answer;

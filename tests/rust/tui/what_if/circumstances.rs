@@ -3,11 +3,11 @@
 use insta::assert_snapshot;
 use retryscope::model::{Scenario, Strategy, Text};
 use retryscope::trace::{EventKind, Trace};
-use retryscope::tui::app::App;
-use retryscope::tui::lesson::PageKind;
-use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::spec::{HasSpec as _, KeySource, Policy, RunSpec};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::lesson::state::PageKind;
+use retryscope_screen::internal::theme::Appearance;
 
 use super::ask;
 use crate::tui::lesson::{EXPLORE, each_page, lesson, page_where};

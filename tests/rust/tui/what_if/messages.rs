@@ -2,8 +2,8 @@
 
 use insta::assert_snapshot;
 use retryscope::model::Scenario;
-use retryscope::tui::app::Screen;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::Screen;
+use retryscope_screen::internal::theme::Appearance;
 
 use crate::tui::paint::{self, at_end, open_at, paint, press, press_unchecked, screen, secs, text};
 

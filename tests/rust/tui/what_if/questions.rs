@@ -7,10 +7,10 @@ use proptest::prelude::*;
 use retryscope::model::strategy::KeyPolicy;
 use retryscope::model::{Fault, Scenario, Strategy, Time, gallery};
 use retryscope::trace::{Report, Trace};
-use retryscope::tui::app::{App, Screen};
-use retryscope::tui::lesson::PageKind;
-use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
+use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::lesson::state::PageKind;
+use retryscope_screen::internal::theme::Appearance;
 
 use super::{ask, select};
 use crate::support::generators::sensible;
@@ -84,7 +84,7 @@ fn each_question_opens_the_run_that_its_row_announces() {
                 assert!(announced.ends_with(&format!(" {shown}")), "{shown}\n{list}");
                 press(&mut app, "Enter");
                 assert_eq!(
-                    (app.screen, app.at(), &*outcome(app.trace())),
+                    (app.screen, app.clock_time(), &*outcome(app.trace())),
                     (Screen::Run, Time::ZERO, expected),
                     "{list}"
                 );
@@ -258,7 +258,7 @@ fn it_opens_from_every_page_except_an_open_question_and_esc_returns_there() {
         if is_question {
             return press_in_vain(app, "x");
         }
-        for keys in staggered(["x Esc", "x x", "x 9 Enter Esc"], 3, app.lesson_state().progress().0) {
+        for keys in staggered(["x Esc", "x x", "x 9 Enter Esc"], 3, app.lesson_state().page_number_and_count().0) {
             press(app, keys);
             assert_eq!(screen(app), page, "{keys}");
         }

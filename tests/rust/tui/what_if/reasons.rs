@@ -5,11 +5,11 @@ use retryscope::model::AgentId;
 use retryscope::model::contract::Keys;
 use retryscope::model::strategy::Attempts;
 use retryscope::trace::{EventKind, Trace};
-use retryscope::tui::app::App;
-use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::spec::{HasSpec as _, SpecParts};
 use retryscope_core::internal::steps::{self, StepKind};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::theme::Appearance;
 
 use super::questions::answer;
 use super::select;

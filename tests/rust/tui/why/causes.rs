@@ -11,11 +11,11 @@ use regex_lite::Regex;
 use retryscope::model::fault::{MessageDelivery, RequestDelivery, ServiceOutcome};
 use retryscope::model::{Fault, Scenario, Strategy, gallery};
 use retryscope::trace::{EventKind, Message, Payload, Refusal, Response, Trace};
-use retryscope::tui::app::App;
-use retryscope::tui::view::caption_text;
-use retryscope::tui::why::Why;
 use retryscope_core::internal::assumption::{self, AssumptionKind};
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::app::draw::caption_text;
+use retryscope_screen::internal::screens::why::state::Why;
 
 use super::generated::{finished_run, wrong_runs};
 use crate::support::effort;

@@ -7,10 +7,10 @@ use retryscope::model::fault::RequestDelivery;
 use retryscope::model::text::capital;
 use retryscope::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, gallery};
 use retryscope::trace::{Event, EventKind, OutcomeKind, Refusal};
-use retryscope::tui::view::caption_text;
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::recipe::fix::{self, Changes, StepRole};
 use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
+use retryscope_screen::internal::app::draw::caption_text;
 use serde_json::{Value, json};
 
 use super::generated::{self, finished_run};

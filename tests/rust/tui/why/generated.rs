@@ -6,11 +6,11 @@ use proptest::test_runner::{RngAlgorithm, TestRng};
 use retryscope::model::by_name::Preset;
 use retryscope::model::{Contract, Fault, Strategy};
 use retryscope::trace::Trace;
-use retryscope::tui::app::App;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::theme::Appearance;
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::spec::RunSpec;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::theme::Appearance;
 use serde_json::{Value, json};
 
 struct Generator(TestRng);

@@ -10,9 +10,9 @@ use proptest::test_runner::TestRunner;
 use retryscope::model::Text;
 use retryscope::report::check::CheckResult;
 use retryscope::trace::{OutcomeKind, Trace};
-use retryscope::tui::why::Why;
 use retryscope_core::internal::report::{ReportLength, check_advice};
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_screen::internal::screens::why::state::Why;
 use serde_json::{Value, json};
 
 use crate::support::effort;

@@ -22,7 +22,6 @@ use crate::keys::Direction;
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::task::{Spawner, Task};
 use crate::theme::Appearance;
-pub use axis::values;
 use axis::{axis_through, nearest_index};
 
 const COLUMNS_MIN: usize = 4;
@@ -150,7 +149,7 @@ impl HeatMap {
     }
 
     /// The scenario under the cursor, or `None` if there is no map yet.
-    pub(crate) fn scenario_at_cursor(&self) -> Option<Scenario> {
+    pub fn scenario_at_cursor(&self) -> Option<Scenario> {
         let map = self.task.latest.as_ref()?;
         let (column, row) = self.cursor;
         let has_current_value = |axis: &Axis, index: usize| axis.parameter.get(&map.base) == Some(axis.values[index]);
@@ -245,6 +244,7 @@ mod tests {
     use retryscope_core::model::{Fault, Strategy};
 
     use super::*;
+    use crate::runs::task::Job;
 
     fn late() -> Scenario {
         Scenario::new(Strategy::preset("verify-then-retry").unwrap(), Fault::preset("late-commit").unwrap())
@@ -255,7 +255,7 @@ mod tests {
         for parameter in PARAMETERS {
             for cells in [4, 14, 60, 120] {
                 let current = parameter.get(&late()).unwrap_or(0);
-                let values = values(&parameter, current, cells);
+                let values = axis::values(&parameter, current, cells);
                 assert!(values.windows(2).all(|pair| pair[0] < pair[1]), "{} {values:?}", parameter.name);
                 let (least, most) = parameter.range;
                 assert!(values.iter().all(|value| (least..=most).contains(value)), "{} {values:?}", parameter.name);
@@ -270,7 +270,8 @@ mod tests {
     #[test]
     fn inapplicable_parameters_are_skipped() {
         let mut heat = HeatMap::default();
-        heat.open(&late(), Size::new(80, 24), Appearance::default());
+        let spec = RunSpec::from_scenario(late());
+        heat.start_unless_cached(&spec, Size::new(80, 24), Appearance::default(), &Spawner::new(Job::run));
         let mut visited = Vec::new();
         for _ in 0..PARAMETERS.len() {
             heat.cycle_axis_parameter(0, StepDirection::Forward);

@@ -9,7 +9,6 @@ use std::sync::{Arc, OnceLock};
 
 use retryscope_core::internal::assumption::Assumptions;
 use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
-use retryscope_core::model::Scenario;
 use retryscope_core::search::explore::Findings;
 use retryscope_core::search::safety::{ExtraRuns, Failure};
 use retryscope_core::search::{Bounds, Forbid};
@@ -32,7 +31,7 @@ const CALLS_MAX: u32 = 9;
 const FAULTS_MAX: u32 = 5;
 
 /// The selectable sets of forbidden outcomes, with their labels.
-pub const FORBIDDEN: [(&str, &[Forbid]); 5] = [
+pub(crate) const FORBIDDEN: [(&str, &[Forbid]); 5] = [
     ("a duplicate or a false \"completed\"", &Forbid::USUAL),
     ("a duplicate", &[Forbid::Duplicate]),
     ("a missing charge", &[Forbid::Missing]),
@@ -169,12 +168,7 @@ impl Search {
         }
     }
 
-    /// The smallest counterexample, once the search is complete.
-    pub fn counterexample(&self) -> Option<Scenario> {
-        Some(self.failing_run()?.to_scenario())
-    }
-
-    pub(crate) fn failing_run(&self) -> Option<&RunSpec> {
+    pub fn failing_run(&self) -> Option<&RunSpec> {
         Some(self.conclusion()?.failure.as_ref()?.spec())
     }
 

@@ -23,7 +23,7 @@ use crate::mcp::http::{SESSION_HEADER, VERSION_HEADER};
 use crate::mcp::rpc::{self, ErrorCode, ValidatedMessage};
 
 /// The MCP endpoint.
-pub const PATH: &str = "/mcp";
+pub(crate) const PATH: &str = "/mcp";
 const LAST_EVENT_HEADER: &str = "last-event-id";
 
 /// A request that the transport refuses.
@@ -51,7 +51,7 @@ impl Rejection {
 }
 
 /// Handles a request to [`PATH`]. An error resets the connection.
-pub async fn handle(server: &McpServer, request: &BufferedRequest) -> io::Result<Reply> {
+pub(crate) async fn handle(server: &McpServer, request: &BufferedRequest) -> io::Result<Reply> {
     let headers = request.headers();
     if !has_local_origin(headers) {
         return Ok(into_reply(invalid_request(StatusCode::FORBIDDEN, "Origin must be a loopback host")));
@@ -75,7 +75,7 @@ pub async fn handle(server: &McpServer, request: &BufferedRequest) -> io::Result
 }
 
 /// An HTTP error with a JSON-RPC body.
-pub fn invalid_request(status: StatusCode, message: &str) -> BufferedResponse {
+pub(crate) fn invalid_request(status: StatusCode, message: &str) -> BufferedResponse {
     Rejection::new(status, message).response()
 }
 

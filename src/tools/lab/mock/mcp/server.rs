@@ -26,7 +26,7 @@ pub const HANDSHAKE_VERSIONS: [&str; 3] = ["2025-11-25", "2025-06-18", "2024-11-
 
 /// The mock payment service as an MCP server. Clones share their sessions.
 #[derive(Clone, Debug)]
-pub struct McpServer {
+pub(crate) struct McpServer {
     pub(super) engine: Engine,
     pub(super) sessions: Arc<Mutex<Sessions>>,
 }
@@ -61,7 +61,7 @@ pub(super) enum CallOutcome {
 }
 
 impl McpServer {
-    pub fn new(engine: Engine) -> Self {
+    pub(crate) fn new(engine: Engine) -> Self {
         Self { engine, sessions: Arc::default() }
     }
 

@@ -14,7 +14,7 @@ use crate::mcp::rpc;
 
 impl Pipes {
     /// Runs the mock server until the client disconnects or a fault drops the session.
-    pub async fn serve(mut self, engine: Engine) {
+    pub(crate) async fn serve(mut self, engine: Engine) {
         let server = McpServer::new(engine);
         let session = Arc::new(Session::default());
         while let Some(line) = self.next_line(&session).await {

@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use retryscope::cli::input;
 use retryscope::trace::Verdict;
-use retryscope::tui::app::App;
-use retryscope::tui::keys::Action;
-use retryscope::tui::lesson::LessonState;
-use retryscope::tui::picture::Picture;
-use retryscope::tui::theme::Appearance;
+use retryscope_screen::internal::app::App;
+use retryscope_screen::internal::keys::Action;
+use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::internal::perform;
+use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::internal::widgets::picture::Picture;
 use serde_json::json;
 
 use super::{Lab, TempDir, acme, charge_count, start_proxy};
@@ -76,7 +77,7 @@ fn different_arguments_are_different_tasks() {
         assert_eq!((trace.ledger().len(), trace.knows_ledger()), (2, true));
         assert_eq!(trace.verdict(), if repeated { Verdict::Duplicate } else { Verdict::ExactlyOnce });
         let mut app = App::showing(trace, LessonState::built_in(), Appearance::default());
-        app.update(Some(Action::End));
+        perform(&mut app, Action::End);
         let screen = Picture::of(&app, (100, 30)).text();
         assert_eq!((screen.contains("2 executions"), screen.contains(" DUP")), (true, repeated), "{screen}");
     }

@@ -26,7 +26,7 @@ pub(super) fn axis_through(scenario: &Scenario, parameter: Parameter, cells: usi
 ///
 /// For example, the timeout's default end is 120 s. So a timeout of 30 s and 25 cells give
 /// 5 s, 10 s, and so on up to 125 s.
-pub fn values(parameter: &Parameter, current_value: u64, cells: usize) -> Vec<u64> {
+pub(super) fn values(parameter: &Parameter, current_value: u64, cells: usize) -> Vec<u64> {
     const HOUR_MS: u64 = 3_600_000;
     let cells = cells.max(2) as u64;
     let (minimum, maximum) = parameter.range;

@@ -1,7 +1,8 @@
-//! The released type [`Challenge`]: its reader, its grader, and the earlier challenges that it has built in.
-#![expect(deprecated, reason = "these are the items under test")]
+//! Challenge files without `rules`: how they are read and graded, and the 17 that release 0.1.1 had built in.
 
-use retryscope::challenge::{Challenge, Grade, Kind, STARTER, facts};
+use std::fs;
+
+use retryscope::challenge::{Challenge, Grade, Kind, facts};
 use retryscope::model::strategy::{KeyPolicy, OnExhausted};
 use retryscope::model::{Fault, Scenario, Text};
 use retryscope::search::Bounds;
@@ -11,37 +12,59 @@ use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::spec::{Policy, RunSpec};
 
 use super::stored_text;
+use crate::compat::fixtures;
 use crate::core::challenges::{Mark, assert_grade};
-use crate::support::effort;
 use crate::support::text::{assert_contains, assert_starts_with};
+use crate::support::{effort, folders};
 
-/// One of [`Challenge::built_in`]. Today's level with the same name may differ.
+pub(super) fn all_earlier() -> Vec<Challenge> {
+    let paths = folders::entries(fixtures("fcd44bd1").join("files/challenges"));
+    paths.iter().map(|path| Challenge::from_json(&fs::read_to_string(path).unwrap()).unwrap()).collect()
+}
+
+pub(super) fn with_rules(challenge: &Challenge) -> ChallengeSpec {
+    ChallengeSpec::from_challenge(challenge.clone())
+}
+
+pub(crate) fn start(challenge: &Challenge) -> Scenario {
+    with_rules(challenge).initial_run().to_scenario()
+}
+
+pub(crate) fn submit(challenge: &Challenge, scenario: &Scenario) -> Grade {
+    with_rules(challenge).judge_fix_or_claim(&RunSpec::from_scenario(scenario.clone())).grade
+}
+
+fn fewest_faults_by_search(challenge: &Challenge) -> Option<u32> {
+    u32::try_from(with_rules(challenge).best_moves()?.plan.len()).ok()
+}
+
+/// One of [`all_earlier`]. Today's level with the same name may differ.
 pub(crate) fn earlier(name: &str) -> Challenge {
-    Challenge::built_in().into_iter().find(|challenge| &*challenge.name == name).expect("a challenge")
+    all_earlier().into_iter().find(|challenge| &*challenge.name == name).expect("a challenge")
 }
 
 pub(super) fn earlier_of_kind(kind: Kind) -> Vec<Challenge> {
-    let all: Vec<_> = Challenge::built_in().into_iter().filter(|challenge| challenge.kind == kind).collect();
+    let all: Vec<_> = all_earlier().into_iter().filter(|challenge| challenge.kind == kind).collect();
     assert!(!all.is_empty(), "no challenge has the kind {kind:?}");
     all
 }
 
 fn with_plan(challenge: &Challenge, plan: &str) -> Scenario {
     let read = Scenario::from_json(&format!(r#"{{"strategy": "naive-retry", "fault": {plan}}}"#)).expect("a plan");
-    Scenario { fault: Fault { plan: read.fault.plan, ..challenge.start().fault }, ..challenge.start() }
+    Scenario { fault: Fault { plan: read.fault.plan, ..start(challenge).fault }, ..start(challenge) }
 }
 
 fn with_every_circumstance(challenge: &Challenge) -> RunSpec {
-    let challenge = ChallengeSpec::from_challenge(challenge.clone());
+    let challenge = with_rules(challenge);
     challenge.initial_run().edited(|parts| parts.circumstances = challenge.possible_circumstances())
 }
 
 fn judge_plan(challenge: &Challenge, plan: &str) -> Option<Grade> {
-    challenge.judge_run(&simulate(&with_plan(challenge, plan)).expect("a run"))
+    with_rules(challenge).judge_run(&simulate(&with_plan(challenge, plan)).expect("a run"))
 }
 
 fn judge_hashed(challenge: &Challenge) -> Grade {
-    let challenge = ChallengeSpec::from_challenge(challenge.clone());
+    let challenge = with_rules(challenge);
     challenge
         .judge_fix_or_claim(&challenge.initial_run().edited(|parts| parts.set_policy(Policy::hashed_key_preset())))
         .grade
@@ -56,7 +79,7 @@ fn fewest_breaking_faults(challenge: &Challenge) -> Option<u32> {
     let mut fewest: Option<u32> = None;
     every_plan(start.settings(), &bounds, |plan, _, _| {
         let fault = Fault { plan: plan.clone(), ..start.base_scenario().fault.clone() };
-        let grade = challenge.judge_run(&start.with_fault(fault).simulate().expect("a short run"));
+        let grade = with_rules(challenge).judge_run(&start.with_fault(fault).simulate().expect("a short run"));
         if grade.is_some_and(|grade| grade.score.is_some()) {
             let faults = u32::try_from(plan.len()).expect("few");
             fewest = Some(fewest.map_or(faults, |fewest| fewest.min(faults)));
@@ -67,28 +90,21 @@ fn fewest_breaking_faults(challenge: &Challenge) -> Option<u32> {
 
 #[test]
 fn every_challenge_starts_unsolved() {
-    let all = Challenge::built_in();
+    let all = all_earlier();
     assert!(all.len() >= 12);
 
     for challenge in &all {
-        let start = simulate(&challenge.start()).expect("a short run");
+        let start = simulate(&start(challenge)).expect("a short run");
 
-        assert_eq!(challenge.judge_run(&start), None, "{}", challenge.name);
+        assert_eq!(with_rules(challenge).judge_run(&start), None, "{}", challenge.name);
     }
 }
 
 #[test]
 fn no_challenge_has_a_style_warning() {
-    for challenge in Challenge::built_in() {
+    for challenge in all_earlier() {
         assert!(challenge.warnings().is_empty(), "{}", challenge.name);
     }
-}
-
-#[test]
-fn no_challenge_has_the_name_of_the_starter() {
-    let starter = Challenge::from_json(STARTER).expect("a valid template");
-
-    assert!(Challenge::built_in().iter().all(|shipped| shipped.name != starter.name));
 }
 
 #[test]
@@ -97,9 +113,9 @@ fn a_strategy_is_unbreakable_or_its_par_is_the_fewest_faults_that_break_it() {
         let name = &challenge.name;
         let fewest = fewest_breaking_faults(&challenge);
 
-        let certified = challenge.judge_all(&challenge.start());
+        let certified = submit(&challenge, &start(&challenge));
 
-        assert_eq!(challenge.par_of_faults(), fewest, "{name}");
+        assert_eq!(fewest_faults_by_search(&challenge), fewest, "{name}");
         assert_eq!(certified.score.is_some(), fewest.is_none(), "{name}: {}", certified.told);
     }
 }
@@ -107,10 +123,10 @@ fn a_strategy_is_unbreakable_or_its_par_is_the_fewest_faults_that_break_it() {
 #[test]
 fn the_true_run_solves_every_diagnosis() {
     for challenge in earlier_of_kind(Kind::Read) {
-        let start = simulate(&challenge.start()).expect("a short run");
-        let truth = challenge.truth().expect("a short run");
+        let start = simulate(&start(&challenge)).expect("a short run");
+        let truth = with_rules(&challenge).target_run().expect("a short run");
 
-        let grade = challenge.judge_run(&truth).expect(&challenge.name);
+        let grade = with_rules(&challenge).judge_run(&truth).expect(&challenge.name);
 
         assert_grade(&grade, Mark::Best);
         assert_ne!(facts(&start), facts(&truth), "{}", challenge.name);
@@ -122,15 +138,15 @@ fn every_fix_starts_with_a_flaw_that_can_be_fixed() {
     for challenge in effort::sampled(earlier_of_kind(Kind::Mend), 3) {
         let name = &challenge.name;
 
-        let begins = challenge.judge_all(&challenge.start());
+        let begins = submit(&challenge, &start(&challenge));
 
         assert!(!begins.at_par, "{name} starts incorrect or suboptimal: {}", begins.told);
         if let Some(plan) = begins.counterexample {
-            let scenario = Scenario { fault: Fault { plan, ..challenge.start().fault }, ..challenge.start() };
+            let scenario = Scenario { fault: Fault { plan, ..start(&challenge).fault }, ..start(&challenge) };
             let worst = simulate(&scenario).expect("a short run").worst();
             assert!(!worst.is_honest(), "{name}: the counterexample must fail, but is {worst}");
         }
-        assert!(challenge.par().is_some(), "{name} can be fixed");
+        assert!(with_rules(&challenge).best_fix_score().is_some(), "{name} can be fixed");
     }
 }
 
@@ -148,7 +164,7 @@ fn a_run_with_a_duplicate_solves_the_challenge() {
 fn a_solved_run_keeps_its_grade_if_it_is_submitted() {
     let naive = earlier("Break naive retry");
 
-    let submitted = naive.judge_all(&with_plan(&naive, LOST_RESPONSE));
+    let submitted = submit(&naive, &with_plan(&naive, LOST_RESPONSE));
 
     assert_eq!(Some(submitted), judge_plan(&naive, LOST_RESPONSE));
 }
@@ -172,14 +188,14 @@ fn a_run_with_too_many_faults_solves_nothing() {
 fn a_wrong_claim_of_impossibility_gets_the_number_of_faults() {
     let naive = earlier("Break naive retry");
 
-    assert_contains(&naive.judge_all(&naive.start()).told, "1 fault can break it");
+    assert_contains(&submit(&naive, &start(&naive)).told, "1 fault can break it");
 }
 
 #[test]
 fn the_feedback_on_an_unbreakable_strategy_states_the_search_bounds() {
     let pinned = earlier("Test the pinned key");
 
-    let grade = pinned.judge_all(&pinned.start());
+    let grade = submit(&pinned, &start(&pinned));
 
     assert_grade(&grade, Mark::Best);
     assert_contains(&grade.told, "at most 2 calls and 2 faults");
@@ -188,15 +204,15 @@ fn the_feedback_on_an_unbreakable_strategy_states_the_search_bounds() {
 #[test]
 fn a_policy_solves_its_challenge_only_after_its_last_flaw_is_fixed() {
     let challenge = earlier("Fix naive retry");
-    let mut policy = challenge.start();
+    let mut policy = start(&challenge);
 
-    let keyless = challenge.judge_all(&policy);
+    let keyless = submit(&challenge, &policy);
     policy.strategy.key = KeyPolicy::PerIntent;
-    let reworded = challenge.judge_all(&policy);
+    let reworded = submit(&challenge, &policy);
     policy.strategy.drift = None;
-    let guessing = challenge.judge_all(&policy);
+    let guessing = submit(&challenge, &policy);
     policy.strategy.on_exhausted = OnExhausted::Escalate;
-    let fixed = challenge.judge_all(&policy);
+    let fixed = submit(&challenge, &policy);
 
     assert_grade(&keyless, Mark::Unsolved);
     assert!(keyless.counterexample.is_some(), "{}", keyless.told);
@@ -204,16 +220,16 @@ fn a_policy_solves_its_challenge_only_after_its_last_flaw_is_fixed() {
     assert_grade(&guessing, Mark::Unsolved);
     assert_contains(&guessing.told, "the outcome is unknown");
     assert!(fixed.score.is_some(), "{}", fixed.told);
-    assert!(fixed.score >= challenge.par(), "nothing is better than the best");
+    assert!(fixed.score >= with_rules(&challenge).best_fix_score(), "nothing is better than the best");
 }
 
 /// Under two faults, more attempts mean fewer escalations.
 #[test]
 fn a_correct_policy_is_compared_with_the_best_score() {
     let challenge = earlier("Survive two faults");
-    let par = challenge.par().expect("a solvable challenge");
+    let par = with_rules(&challenge).best_fix_score().expect("a solvable challenge");
 
-    let grade = challenge.judge_all(&challenge.start());
+    let grade = submit(&challenge, &start(&challenge));
 
     assert!(grade.score.expect("the starting policy is correct") > par, "{}", grade.told);
     assert_contains(&grade.told, "The best solution");
@@ -222,7 +238,7 @@ fn a_correct_policy_is_compared_with_the_best_score() {
 #[test]
 fn a_late_request_solves_only_the_first_challenge_and_those_about_it() {
     let mut solved = Vec::new();
-    for challenge in Challenge::built_in() {
+    for challenge in all_earlier() {
         let grade = judge_plan(&challenge, r#""late-commit""#).filter(|grade| grade.score.is_some());
         if let Some(grade) = grade {
             solved.push((challenge.name.to_string(), if grade.at_par { Mark::Best } else { Mark::Solved }));
@@ -242,9 +258,9 @@ fn a_late_request_solves_only_the_first_challenge_and_those_about_it() {
 fn only_a_rewording_breaks_the_hashed_key() {
     let hashed = earlier("Break the hashed key");
 
-    every_plan(&hashed.start(), &hashed.search_bounds(), |plan, _, _| {
-        let scenario = Scenario { fault: Fault { plan: plan.clone(), ..hashed.start().fault }, ..hashed.start() };
-        assert_eq!(hashed.judge_all(&scenario).score, None, "{}", plan.describe());
+    every_plan(&start(&hashed), &with_rules(&hashed).search_bounds(), |plan, _, _| {
+        let scenario = Scenario { fault: Fault { plan: plan.clone(), ..start(&hashed).fault }, ..start(&hashed) };
+        assert_eq!(submit(&hashed, &scenario).score, None, "{}", plan.describe());
     });
 }
 
@@ -264,16 +280,16 @@ fn a_challenge_with_other_words_keeps_its_built_in_rules() {
 
     let edited = Challenge { ask: Text::new("Go!"), hints: Vec::new(), ..hashed.clone() };
 
-    assert_eq!(hashed.par_of_faults(), Some(1));
-    assert_eq!(edited.par_of_faults(), Some(1));
+    assert_eq!(fewest_faults_by_search(&hashed), Some(1));
+    assert_eq!(fewest_faults_by_search(&edited), Some(1));
 }
 
 #[test]
 fn a_renamed_challenge_loses_its_built_in_rules() {
     let renamed = |name| Challenge { name: Text::new("Mine"), ..earlier(name) };
 
-    assert_eq!(renamed("Break the hashed key").par_of_faults(), None);
-    assert_eq!(renamed("Fix it without keys").par(), None, "no client survives a redelivery");
+    assert_eq!(fewest_faults_by_search(&renamed("Break the hashed key")), None);
+    assert_eq!(with_rules(&renamed("Fix it without keys")).best_fix_score(), None, "no client survives a redelivery");
 }
 
 #[test]
@@ -283,7 +299,7 @@ fn a_file_from_before_the_built_in_rules_is_graded_without_them() {
     let naive = released("01-naive-retry");
 
     assert!(judge_hashed(&fix).score.is_some());
-    assert!(naive.judge_all(&with_plan(&naive, r#""late-commit""#)).at_par);
+    assert!(submit(&naive, &with_plan(&naive, r#""late-commit""#)).at_par);
 }
 
 fn own(kind: &str, scenario: &str) -> Challenge {
@@ -298,7 +314,7 @@ fn grading_covers_all_agents() {
         format!(r#"{{"strategy": "pinned-intent-key", "fault": "none", "others": [{{"startsAt": "30s"}}, {other}]}}"#);
     let challenge = own("break", &scenario);
 
-    let grade = challenge.judge_all(&challenge.start());
+    let grade = submit(&challenge, &start(&challenge));
 
     assert_contains(&grade.told, "1 fault can break it");
 }
@@ -310,12 +326,12 @@ fn a_fix_must_keep_the_given_crash() {
         "mend",
         &format!(r#"{{"strategy": {{"key": "per-run", "onExhausted": "escalate", {crash}}}, "fault": "none"}}"#),
     );
-    let mut fixed = crashes.start();
+    let mut fixed = start(&crashes);
     fixed.strategy.key = KeyPolicy::PerIntent;
 
-    let with_crash = crashes.judge_all(&fixed);
+    let with_crash = submit(&crashes, &fixed);
     fixed.strategy.crash = None;
-    let without_crash = crashes.judge_all(&fixed);
+    let without_crash = submit(&crashes, &fixed);
 
     assert!(with_crash.score.is_some(), "{}", with_crash.told);
     assert_grade(&without_crash, Mark::Unsolved);

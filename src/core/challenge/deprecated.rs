@@ -1,4 +1,0 @@
-//! Former names of public items.
-
-#[deprecated(note = "use `Grade`")]
-pub type Judged = super::Grade;
