@@ -19,6 +19,12 @@ pub mod advise {
     pub use crate::advise::ticket::{Outlook, Ticket, TicketLine, TicketVerdict, service_title};
 }
 
+pub mod argument_names {
+    pub use crate::model::wording::names::{
+        identifies_payment, is_card_token, is_normalized_name_volatile, is_volatile, normalized,
+    };
+}
+
 pub mod assumption {
     pub use crate::search::assumption::setting::decisive_settings;
     pub use crate::search::assumption::{
@@ -69,6 +75,7 @@ pub mod json {
 
 pub mod judgement {
     pub use crate::judgement::{Judgement, outcome_of_run};
+    pub use crate::trace::expectations::meets_default_expectation;
 }
 
 pub mod lesson {

@@ -6,6 +6,7 @@
 //! The retry's words are either generated from the task, or taken from a user's file.
 
 mod free_text;
+pub(crate) mod names;
 mod rephrase;
 
 use free_text::ends_with_any;

@@ -4,9 +4,15 @@
 //! example, a duplicate under `"charges": 1` gives the clause `task-42 has charges=2, expected charges=1`.
 
 use super::judgement::{AgentResult, TaskResult};
-use super::{Trace, Verdict};
+use super::{OutcomeKind, Trace, Verdict};
 use crate::model::scenario::Expect;
 use crate::model::text::truncated_name;
+
+/// Whether a result passes if the scenario has no `expect`: the task took effect exactly once, and the client did not
+/// report "failed". `outcome` is `None` if no report was observed.
+pub fn meets_default_expectation(verdict: Verdict, outcome: Option<OutcomeKind>) -> bool {
+    verdict == Verdict::ExactlyOnce && outcome.is_none_or(OutcomeKind::is_honest)
+}
 
 impl Trace {
     /// One clause for each unmet expectation. Without `expect`, every task must take effect exactly once.

@@ -1,15 +1,8 @@
 //! Classifies header, field and attribute names. Letter case, punctuation and an `X-` prefix are ignored.
 
-/// The lower-case letters and digits of a name.
-fn normalized(name: &str) -> String {
-    let name = name.strip_prefix("x-").or_else(|| name.strip_prefix("X-")).unwrap_or(name);
-    let mut letters = name.to_ascii_lowercase();
-    // Most names need no filtering.
-    if !letters.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
-        letters.retain(char::is_alphanumeric);
-    }
-    letters
-}
+pub(super) use retryscope_core::internal::argument_names::is_card_token;
+pub use retryscope_core::internal::argument_names::is_volatile;
+use retryscope_core::internal::argument_names::{is_normalized_name_volatile, normalized};
 
 /// Whether a name holds an idempotency key, in the IETF draft's spelling or a vendor's.
 pub fn is_key(name: &str) -> bool {
@@ -50,11 +43,6 @@ pub(crate) fn may_identify_request(name: &str) -> bool {
         || letters.ends_with("nonce")
 }
 
-/// Whether a field usually changes with each attempt: a counter, a timestamp, a trace id or a single-use card token.
-pub fn is_volatile(name: &str) -> bool {
-    role(name) == FieldRole::Volatile
-}
-
 /// Whether a field of a response usually identifies the request or its trace, rather than a stored object. Examples are
 /// `reqId` and `"request": {"id": 1}`.
 pub(crate) fn is_for_tracing(name: &str) -> bool {
@@ -68,11 +56,6 @@ pub(crate) fn is_for_tracing(name: &str) -> bool {
 /// Whether a field holds a remark that an agent may reword when it retries.
 pub fn is_free_text(name: &str) -> bool {
     role(name) == FieldRole::FreeText
-}
-
-/// Whether a field holds a single-use card token. A new token may mean a retry, but it may also mean another payer.
-pub(super) fn is_card_token(name: &str) -> bool {
-    normalized(name) == "cardtoken"
 }
 
 /// How a field counts when two payloads are compared.
@@ -92,36 +75,7 @@ pub(super) fn role(name: &str) -> FieldRole {
     match normalized(name).as_str() {
         "paypalrequestid" | "clienttoken" | "clientrequesttoken" | "repeatabilityrequestid" => FieldRole::Key,
         name if name.ends_with("idempotencykey") || name.ends_with("idempotencytoken") => FieldRole::Key,
-        "attempt"
-        | "attempts"
-        | "attemptnumber"
-        | "attemptcount"
-        | "retry"
-        | "retries"
-        | "retrycount"
-        | "retryattempt"
-        | "resendcount"
-        | "at"
-        | "ts"
-        | "timestamp"
-        | "sentat"
-        | "requestedat"
-        | "servertime"
-        | "nonce"
-        | "signature"
-        | "requestid"
-        | "traceid"
-        | "spanid"
-        | "traceparent"
-        | "correlationid"
-        | "progresstoken"
-        | "cardtoken"
-        | "csrftoken"
-        | "csrfmiddlewaretoken"
-        | "authenticitytoken"
-        | "took"
-        | "elapsed"
-        | "elapsedms" => FieldRole::Volatile,
+        name if is_normalized_name_volatile(name) => FieldRole::Volatile,
         "note" | "notes" | "memo" | "description" | "reason" | "comment" | "justification" => FieldRole::FreeText,
         _ => FieldRole::Argument,
     }

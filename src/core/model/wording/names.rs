@@ -1,0 +1,84 @@
+//! What the name of an argument or a field says about its value. The simulator and the tools share these lists.
+
+/// The [`normalized`] names of values that usually change with each attempt.
+const VOLATILE_NAMES: [&str; 30] = [
+    "attempt",
+    "attempts",
+    "attemptnumber",
+    "attemptcount",
+    "retry",
+    "retries",
+    "retrycount",
+    "retryattempt",
+    "resendcount",
+    "at",
+    "ts",
+    "timestamp",
+    "sentat",
+    "requestedat",
+    "servertime",
+    "nonce",
+    "signature",
+    "requestid",
+    "traceid",
+    "spanid",
+    "traceparent",
+    "correlationid",
+    "progresstoken",
+    CARD_TOKEN,
+    "csrftoken",
+    "csrfmiddlewaretoken",
+    "authenticitytoken",
+    "took",
+    "elapsed",
+    "elapsedms",
+];
+const CARD_TOKEN: &str = "cardtoken";
+/// The [`normalized`] names of a payment's amount, currency and customer.
+const PAYMENT_NAMES: [&str; 5] = ["amount", "amountcents", "currency", "customer", "customerid"];
+
+/// The lower-case letters and digits of a name, without an `X-` prefix: `requestid` for `X-Request-Id`.
+pub fn normalized(name: &str) -> String {
+    let name = name.strip_prefix("x-").or_else(|| name.strip_prefix("X-")).unwrap_or(name);
+    let mut letters = name.to_ascii_lowercase();
+    // Most names need no filtering.
+    if !letters.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+        letters.retain(char::is_alphanumeric);
+    }
+    letters
+}
+
+/// Whether a field usually changes with each attempt: a counter, a timestamp, a trace id or a single-use card token.
+pub fn is_volatile(name: &str) -> bool {
+    is_normalized_name_volatile(&normalized(name))
+}
+
+/// Like [`is_volatile`], for a caller that has [`normalized`] the name already.
+pub fn is_normalized_name_volatile(letters: &str) -> bool {
+    VOLATILE_NAMES.contains(&letters)
+}
+
+/// Whether a field holds a single-use card token. A new token may mean a retry, but it may also mean another payer.
+pub fn is_card_token(name: &str) -> bool {
+    normalized(name) == CARD_TOKEN
+}
+
+/// Whether an argument is the amount, the currency or the customer, so that another value makes another payment.
+pub fn identifies_payment(name: &str) -> bool {
+    PAYMENT_NAMES.contains(&normalized(name).as_str())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::identifies_payment;
+
+    #[test]
+    fn a_payment_is_identified_in_any_spelling_but_only_by_whole_names() {
+        for name in ["amount", "amountCents", "amount_cents", "Currency", "customer", "customer_id"] {
+            assert!(identifies_payment(name), "{name}");
+        }
+        for name in ["customerNote", "description", "sentAt"] {
+            assert!(!identifies_payment(name), "{name}");
+        }
+    }
+}
