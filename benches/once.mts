@@ -13,6 +13,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 const ROUNDS = 300;
 const ARGS = { customer: "acme", amountCents: 4900 };
+const WITH_KEYS = { keyLifetimeMs: 23 * 3_600_000 };
 const TABLE_SIZES = [50_000, 500_000];
 const OPEN_RECORDS = 10;
 const WAITING_CALLS = 400;
@@ -43,7 +44,7 @@ function median(samples: number[]): number {
 
 async function compare(name: string, database: unknown, execute: (sql: string) => unknown): Promise<void> {
   const call = async (id: string) => {
-    assert.equal((await once(id, ARGS, () => ({ status: 201 }), { database })).outcome, "completed");
+    assert.equal((await once(id, ARGS, () => ({ status: 201 }), { ...WITH_KEYS, database })).outcome, "completed");
   };
   const commitTwice = async (id: string) => {
     await execute(`INSERT INTO once_benchmark VALUES ('${id}', 'sending')`);
@@ -62,7 +63,7 @@ async function compare(name: string, database: unknown, execute: (sql: string) =
 
 async function timeWaiting(): Promise<void> {
   const { database, drop } = sqliteTable();
-  const call = () => once("slow", ARGS, () => sleep(SLOW_REQUEST_MS, { status: 201 }), { database });
+  const call = () => once("slow", ARGS, () => sleep(SLOW_REQUEST_MS, { status: 201 }), { ...WITH_KEYS, database });
   const before = process.cpuUsage();
   const elapsedMs = await milliseconds(async () => {
     const operations = await Promise.all(Array.from({ length: 1 + WAITING_CALLS }, call));
@@ -103,7 +104,7 @@ async function compareListings(name: string, createTable: () => Table | Promise<
 /** Equal shares of the settled records were paid at once, paid after a retry, declined, and resolved by a person. */
 async function fill({ database, name, execute }: Table, size: number): Promise<void> {
   const call = async (id: string, statuses: number[]) => {
-    for (const status of statuses) await once(id, ARGS, () => ({ status }), { attempts: 1, database });
+    for (const status of statuses) await once(id, ARGS, () => ({ status }), { ...WITH_KEYS, attempts: 1, database });
   };
   const histories = Object.entries({ paid: [201], retried: [500, 201], declined: [402], resolved: [500] });
   for (const [id, statuses] of histories) await call(id, statuses);

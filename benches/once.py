@@ -23,6 +23,7 @@ from urllib.parse import urlsplit
 
 ROUNDS = 300
 ARGS = {"customer": "acme", "amountCents": 4900}
+WITH_KEYS = {"key_lifetime_seconds": 23 * 3600}
 TABLE_SIZES = (50_000, 500_000)
 OPEN_RECORDS = 10
 INDEXED_RECORDS = 100_000
@@ -40,7 +41,8 @@ def compare(name: str, database: object, execute: Callable[[str], object]) -> No
     once = import_module("once")
 
     def call(id: str) -> None:
-        assert once.once(id, ARGS, lambda *_: once.Response(201), database=database).outcome == "completed"
+        operation = once.once(id, ARGS, lambda *_: once.Response(201), database=database, **WITH_KEYS)
+        assert operation.outcome == "completed"
 
     def commit_twice(id: str) -> None:
         execute(f"INSERT INTO once_benchmark VALUES ('{id}', 'sending')")
@@ -61,7 +63,7 @@ async def time_waiting(database: object) -> None:
         return once.Response(201)
 
     start, processor_start = time.perf_counter(), time.process_time()
-    calls = [once.once_async("slow", ARGS, send, database=database) for _ in range(1 + WAITING_CALLS)]
+    calls = [once.once_async("slow", ARGS, send, database=database, **WITH_KEYS) for _ in range(1 + WAITING_CALLS)]
     assert sum(operation.replayed for operation in await asyncio.gather(*calls)) == WAITING_CALLS
     elapsed, used = time.perf_counter() - start, time.process_time() - processor_start
     print(f"{WAITING_CALLS} waiting calls: {used / elapsed:.0%} of a core; the last returned after {elapsed:.1f} s")
@@ -100,11 +102,12 @@ def time_index_build(body_bytes: int) -> None:
 def fill(table: Table, size: int, body: object = None) -> Table:
     """Equal shares of the settled records were paid at once, paid after a retry, declined, and resolved by a person."""
     once = import_module("once")
+    options = {"attempts": 1, "database": table.database, **WITH_KEYS}
 
     def call(id: str, *statuses: int) -> None:
         for status in statuses:
             response = once.Response(status, body)
-            once.once(id, ARGS, lambda *_, response=response: response, attempts=1, database=table.database)
+            once.once(id, ARGS, lambda *_, response=response: response, **options)
 
     histories = {"paid": [201], "retried": [500, 201], "declined": [402], "resolved": [500]}
     for id, statuses in histories.items():

@@ -8,7 +8,6 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 from hatchling.metadata.plugin.interface import MetadataHookInterface
 
 PATHS_IN_CLONE = {"LICENSE": "../../../LICENSE"}
-# once.py recognises the name of its folder, and then requires `database`.
 PATHS_IN_WHEEL = {
     "once.py": "retryscope_once/__init__.py",
     "LICENSE": "retryscope_once/LICENSE",

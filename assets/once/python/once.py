@@ -1,6 +1,10 @@
 """Pin the key: send a write once per operation, across retries, restarts and hosts.
 
-    operation = once(f"charge:{invoice.id}", args, send, material=["customer", "amountCents"])
+    operation = once(
+        f"charge:{invoice.id}", args, send, material=["customer", "amountCents"],
+        key_lifetime_seconds=23 * 3600,  # A little less than the API keeps keys, or 0 if it keeps none.
+        database=DATABASE,  # Every worker must use the same one, and it must survive a redeploy.
+    )
     if operation.outcome == "unknown":
         ...  # Stop and tell a person, who follows "When the outcome is unknown" in the manual.
 
@@ -46,12 +50,10 @@ from typing import Any, Generic, Literal, NamedTuple, Protocol, TypedDict, TypeV
 
 __version__ = "0.1.13"
 
-# Every worker must use the same database, and it must survive a redeploy. The installed package refuses this default.
-DATABASE = Path(__file__).absolute().with_name("once.db")
 POSTGRES_TABLE = "public.once_operations"
 ATTEMPTS = 4
-# Keep this below the time for which the service retains keys. After that, a retry is a new write.
-KEY_LIFETIME_SECONDS = 23 * 3600
+# The longest key lifetime that a call takes from a record. A call that states its own has no such limit.
+STORED_LIFETIME_MAX_SECONDS = 23 * 3600
 # The statuses with which most services reject a request before any effect. Pass those of your API as `rejections`.
 REJECTIONS = (400, 401, 402, 403, 404, 405, 413, 415, 422)
 RATE_LIMITED = 429
@@ -85,7 +87,7 @@ CAUSES_MAX = 5
 # S2  | no record; failed before this call; ready, but S3 would apply     | pin a new key -> ready, and read on
 # S3  | a material argument differs                                       | refuse
 # S4  | completed or failed                                               | return the record
-# S5  | ready                                                             | send -> sending
+# S5  | ready                                                             | send -> sending; refuse without a lifetime
 # S6  | the key expired or has a final error, or another may have worked  | wait while in flight, then return unknown
 # S7  | attempt in flight (not C4) and call under 10 s old; the key lasts | wait
 # S8  | otherwise                                                         | send the same key -> sending
@@ -108,14 +110,17 @@ CAUSES_MAX = 5
 # R1  | no record, or the given key or version belongs to an older key    | refuse
 # R2  | "completed"                                                       | -> completed
 # R3  | "failed", but the state is completed                              | refuse
-# R4  | "failed" with a version that has changed, or while in flight      | refuse
+# R4  | "failed" without the current version, or while in flight          | refuse
 # R5  | "failed"                                                          | -> failed; ready stays ready
 #
 # After F5 and F6, the call retries if the request was not sent or got a 429. A final response is never retried, so
 # a final 429 is failed in F6. C1, C2 and C6 end the 30 s of C4. S1, S6 and R4 count those 30 s, but S7 does not.
 #
 # A key's *lifetime* is the one that the call states. If it states none, it is the one that was stored for the record's
-# key, but at most the default. S5 and S8 store it, so a new key inherits the lifetime of the key before it.
+# key, but at most 23 hours. S5 and S8 store it, so a new key inherits the lifetime of the key before it. There is no
+# default: if neither states a lifetime, S5 refuses, and S6 counts the key as expired.
+#
+# S1 is for a database that is shared with a release up to 0.1.13, which accepts "failed" during an attempt.
 #
 # A record *needs review* if its outcome is unknown, or if another key may have worked. A decision with the current
 # version and nothing in flight acknowledges the other keys, until the next attempt begins or ends.
@@ -204,6 +209,10 @@ class NotSentError(Exception):
     """Raise this from `send` only if the request cannot have reached the service, as after a refused connection."""
 
 
+class _MissingLifetimeError(TypeError):
+    """The call would send, but neither it nor its record states a key lifetime."""
+
+
 class Call(NamedTuple):
     """What one call of `once` asks for."""
 
@@ -243,7 +252,7 @@ class Resolve(NamedTuple):
 
 
 def decide(stored: Operation | None, event: Start | Finish | Resolve, now: float) -> tuple[Operation, Action]:
-    """Returns the next record and what to do, or raises ConflictError. It changes none of its arguments."""
+    """Returns the next record and what to do, or raises ConflictError or TypeError. It changes no argument."""
     stored = stored and observe(stored, now)
     if isinstance(event, Start):
         operation, action = _start(stored, event, now)
@@ -297,8 +306,11 @@ def _start(stored: Operation | None, event: Start, now: float) -> tuple[Operatio
     if stored.state in ("completed", "failed"):  # S4
         return stored, "replay"
     if stored.state == "ready":  # S5
+        if lifetime is None:
+            raise _MissingLifetimeError
         return _begin_attempt(replace(stored, opened_at=now), lifetime, now), "send"
 
+    lifetime = lifetime or 0
     key_seconds_left = lifetime - abs(now - stored.opened_at)
     if not key_seconds_left > 0 or _has_final_error(stored) or stored.other_keys:  # S6
         return stored, "wait" if stored.in_flight else "escalate"
@@ -308,11 +320,16 @@ def _start(stored: Operation | None, event: Start, now: float) -> tuple[Operatio
     return _begin_attempt(stored, lifetime, now), "send"  # S8
 
 
-def _key_lifetime(stored: Operation | None, call: Call) -> float:
+def _key_lifetime(stored: Operation | None, call: Call) -> float | None:
     if call.key_lifetime_seconds is not None:
         return call.key_lifetime_seconds
-    remembered = stored.key_lifetimes.get(stored.key, math.inf) if stored else math.inf
-    return min(remembered, KEY_LIFETIME_SECONDS)
+    if stored is None or stored.key not in stored.key_lifetimes:
+        return None
+    return min(stored.key_lifetimes[stored.key], STORED_LIFETIME_MAX_SECONDS)
+
+
+def _has_keys(event: Finish) -> bool:
+    return (_key_lifetime(event.sent, event.call) or 0) > 0
 
 
 def _needs_new_key(stored: Operation, event: Start) -> bool:
@@ -336,8 +353,8 @@ def _wait_seconds(stored: Operation, called_at: float | None, now: float) -> flo
 
 
 def _begin_attempt(stored: Operation, lifetime: float, now: float) -> Operation:
-    # JSON holds neither infinity nor NaN, and no call takes more than the default from the record.
-    storable = float(min(lifetime, KEY_LIFETIME_SECONDS)) if lifetime > 0 else 0
+    # JSON holds neither infinity nor NaN, and no call takes more than this from the record.
+    storable = float(min(lifetime, STORED_LIFETIME_MAX_SECONDS)) if lifetime > 0 else 0
     stored = replace(stored, key_lifetimes={stored.key: storable})
     attempt = Attempt(key=stored.key, revision=stored.revision + 1, started_at=now)
     return replace(stored, pending=[*stored.pending, attempt]).enter("sending", "no response yet")
@@ -347,7 +364,7 @@ def _classify(stored: Operation, event: Finish) -> Result:
     response = event.result if isinstance(event.result, Response) else Response(0)
     status, call = response.status, event.call
     # A 429 may answer an SDK's hidden retry, so by default it is trusted only if there is no other way to retry.
-    is_rejected = status in call.rejections or (status == RATE_LIMITED and not _key_lifetime(event.sent, call) > 0)
+    is_rejected = status in call.rejections or (status == RATE_LIMITED and not _has_keys(event))
 
     if 200 <= status < 300 and not response.running:  # C1
         return "success"
@@ -396,7 +413,7 @@ def _finish(stored: Operation, event: Finish, now: float) -> tuple[Operation, Ac
         stored = replace(stored, key=sent.key, args=sent.args, opened_at=sent.opened_at)
         return stored.enter("completed", reason, response), "return"
     if result in ("unclear", "running", "final error"):  # F3
-        may_retry = _key_lifetime(sent, event.call) > 0 and result != "final error"
+        may_retry = _has_keys(event) and result != "final error"
         return stored.enter("unknown", reason, response), "retry" if may_retry else "return"
     if stored.state == "failed" or stored.key != sent.key:  # F4
         return stored, "replay" if stored.state == "failed" else "return"
@@ -420,16 +437,13 @@ def _resolve(stored: Operation | None, event: Resolve, now: float) -> Operation:
         return stored if stored.state == "completed" else stored.enter("completed", event.note)
     if stored.state == "completed":  # R3
         raise ConflictError(f"operation {event.id} is already completed")
-    if event.version is not None and (stored.in_flight or event.version != stored.version):  # R4
+    if stored.in_flight or event.version != stored.version:  # R4
         problem = "has an attempt in flight" if stored.in_flight else "has changed since it was listed"
         raise ConflictError(f"operation {event.id} {problem}; list it again, wait, and check the service again")
-
-    # R5. Only a version proves that the person saw the other keys. An attempt in flight stays pending, for S1.
-    if stored.outcome == "failed":
+    if stored.outcome == "failed":  # R5
         return stored
-    checked_keys = [stored.key] if event.version is None else [stored.key, *stored.other_keys]
-    effects = {key: count for key, count in stored.possible_effects.items() if key not in checked_keys}
-    return replace(stored, pending=_in_flight(stored, now), possible_effects=effects).enter("failed", event.note)
+    # The version proves that the person has seen every key, and that no attempt has begun or ended since.
+    return replace(stored, pending=[], possible_effects={}).enter("failed", event.note)
 
 
 def _keep_decision(stored: Operation, event: Resolve, now: float) -> Operation:
@@ -464,6 +478,8 @@ def _duplicate_warning(stored: Operation) -> str | None:
 
 T = TypeVar("T")
 _logger = logging.getLogger(__name__)
+# Stands in for a missing `database`, so that the error can say more than Python's own does.
+_REQUIRED: Any = None
 
 
 def once(
@@ -475,15 +491,16 @@ def once(
     attempts: int = ATTEMPTS,
     key_lifetime_seconds: float | None = None,
     rejections: Collection[int] = REJECTIONS,
-    database: Database = DATABASE,
+    database: Database = _REQUIRED,
 ) -> Operation:
     """Calls `send(key, args)` with the operation's pinned key and arguments, and retries it.
 
     `operation_id` names the business object and the action, such as "charge:invoice-1042". `send` makes one request
     with a timeout, and returns a Response for any status. If it raises anything but NotSentError, the request may have
     taken effect. `material` names the arguments that must not change (default: all). Changes to the others are ignored.
-    If the service ignores keys, pass `key_lifetime_seconds=0`. The default is the lifetime that an earlier call stored,
-    and at most 23 hours. `rejections` are the statuses that prove no effect.
+    `key_lifetime_seconds` is a little less than the service keeps keys, or 0 if it keeps none or you do not know. Only
+    a retry may omit it, and then uses the stored lifetime, up to 23 hours. `rejections` are the statuses that prove no
+    effect. `database` is required: a SQLite file, a postgresql:// URL, a pool, or ":memory:" for a test.
     Calling again is always safe: a completed operation is returned, an unknown one resumed, and a failed one restarted.
     """
     if inspect.iscoroutinefunction(send):
@@ -508,7 +525,7 @@ async def once_async(
     attempts: int = ATTEMPTS,
     key_lifetime_seconds: float | None = None,
     rejections: Collection[int] = REJECTIONS,
-    database: Database = DATABASE,
+    database: Database = _REQUIRED,
 ) -> Operation:
     """`once` for an async `send`. It does not block the event loop. If it is cancelled, it stores what it knows."""
     call = _check_call(operation_id, args, material, key_lifetime_seconds, rejections)
@@ -555,21 +572,27 @@ def resolve(
     *,
     key: str | None = None,
     version: str | None = None,
-    database: Database = DATABASE,
+    database: Database = _REQUIRED,
 ) -> Operation:
     """Records a person's decision, with the `version` that was listed.
 
     First take the steps under "When the outcome is unknown" in the manual, which `retryscope starter` writes.
-    After "failed", `once` starts again with a new key. So "failed" raises ConflictError if a request has been in flight
-    since the listing. Without `version`, that is not checked. Either decision is refused if `version` or `key` belongs
-    to an older key. "completed" may correct "failed". With the listed `version`, it also acknowledges `other_keys`.
+    After "failed", `once` starts again with a new key. So "failed" requires `version`, and raises ConflictError if a
+    request has been in flight since the listing. Either decision is refused if `version` or `key` belongs to an older
+    key. "completed" may correct "failed". With the listed `version`, it also acknowledges `other_keys`.
     """
+    database = _check_database(database)
     if outcome not in ("completed", "failed"):
         raise ValueError(f'the outcome must be "completed" or "failed", not {outcome!r}')
     if not isinstance(version, (str, type(None))):
         raise TypeError(f"the version must be the text in the record's field `version`, not {version!r}")
+    if outcome == "failed" and version is None:
+        raise TypeError(
+            '"failed" requires `version`, because a retry may have taken effect since you looked. '
+            "Read the record's version with `get`, wait, check the service, and then pass that version."
+        )
     event = Resolve(_check_id(operation_id), key, outcome, note or "resolved by a person", version)
-    job: _Job[_Step] = _Job(_check_database(database), partial(_apply, event))
+    job: _Job[_Step] = _Job(database, partial(_apply, event))
     try:
         operation = job.run().result().operation
     except _MissingTableError as error:
@@ -578,7 +601,7 @@ def resolve(
     return operation
 
 
-def get(operation_id: str | int, *, database: Database = DATABASE) -> Operation | None:
+def get(operation_id: str | int, *, database: Database = _REQUIRED) -> Operation | None:
     """Reads an operation, or returns None if it has no record. It sends nothing and changes nothing."""
     job: _Job[Operation | None] = _Job(_check_database(database), partial(_read, _check_id(operation_id)))
     try:
@@ -591,7 +614,7 @@ def get(operation_id: str | int, *, database: Database = DATABASE) -> Operation 
     return operation
 
 
-def unresolved(*, database: Database = DATABASE) -> list[Operation]:
+def unresolved(*, database: Database = _REQUIRED) -> list[Operation]:
     """The operations that need a person, oldest first.
 
     Either the outcome is unknown, which includes those that are running or were cut short, or `other_keys` may have
@@ -704,6 +727,11 @@ class _Run:
     def read_step(self) -> Action:
         try:
             self.operation, action, now = self.job.result()
+        except (_MissingLifetimeError, _MissingTableError):  # A call without a lifetime creates no table.
+            raise TypeError(
+                f"operation {self.call.id} needs `key_lifetime_seconds`: pass a little less than the time for which "
+                "the API keeps idempotency keys. Pass 0 if it keeps no keys, or if you do not know."
+            ) from None
         except StorageError as error:
             if not self.attempts:
                 raise StorageError(f"this call sent nothing, because {error}") from error
@@ -887,8 +915,13 @@ def _check_database(database: object) -> Database:
 
     It calls no method of an object, which may hold the application's transaction.
     """
-    if database is DATABASE and DATABASE.parent.name == "retryscope_once":
-        raise TypeError("retryscope-once requires `database`: pass a file that survives a redeploy, a URL or a pool")
+    if database is None or (isinstance(database, str) and not database):
+        earlier_default = Path(__file__).absolute().with_name("once.db")
+        raise TypeError(
+            "retryscope-once requires `database`: pass a file that survives a redeploy, a URL or a pool. "
+            f"The default of earlier releases was {earlier_default}. If you have such a file, move it to a lasting "
+            "place while no worker runs, and pass it: without its records, earlier writes would be repeated."
+        )
     if isinstance(database, str) and re.match("postgres(ql)?://", database):
         return database
     if isinstance(database, (str, os.PathLike)) and not hasattr(database, "connection"):
@@ -916,7 +949,7 @@ def _check_database(database: object) -> Database:
 def _apply(event: Start | Finish | Resolve, job: _Job[Any]) -> _Step:
     """The only place where a record changes. It returns after the commit, and then holds no lock or connection."""
     operation_id = event.id if isinstance(event, Resolve) else event.call.id
-    with _transaction(job, operation_id, may_create=not isinstance(event, Resolve)) as table:
+    with _transaction(job, operation_id, may_create=_may_create_record(event)) as table:
         row, now = table.read(operation_id)
         stored = _parse(row) if row else None
         operation, action = decide(stored, event, now)
@@ -930,6 +963,13 @@ def _apply(event: Start | Finish | Resolve, job: _Job[Any]) -> _Step:
             record.pop("open_attempts", None)  # Earlier versions refuse a record without it, and send nothing.
             table.write(_Row(operation_id, operation.state, json.dumps(record, default=repr)))
     return _Step(operation, action, now)
+
+
+def _may_create_record(event: Start | Finish | Resolve) -> bool:
+    """An event that needs an existing record must not leave a new file or table behind."""
+    if isinstance(event, Start):
+        return event.call.key_lifetime_seconds is not None
+    return isinstance(event, Finish)
 
 
 def _read(operation_id: str, job: _Job[Any]) -> Operation | None:
@@ -988,7 +1028,7 @@ def _transaction(job: _Job[Any], operation_id: str, *, may_create: bool) -> Iter
         job.require_time_left()
         with opening as table:
             yield table
-    except (ConflictError, StorageError, _MissingTableError):
+    except (ConflictError, StorageError, _MissingLifetimeError, _MissingTableError):
         raise
     except Exception as error:
         raise StorageError(f"the database of once failed: {error}") from error
@@ -1020,9 +1060,12 @@ _memory_connections: dict[Path, sqlite3.Connection] = {}
 @contextmanager
 def _connect_to_sqlite(path: Path, job: _Job[Any]) -> Iterator[sqlite3.Connection]:
     if path.is_absolute():
+        is_new = not path.exists()
         # Each step has its own connection, so any thread may call it. There is no WAL mode: two processes that switch
         # a new file to it at once fail with "database is locked", whatever the timeout.
         with closing(sqlite3.connect(path, timeout=job.seconds_left(), isolation_level=None)) as db:
+            if is_new:
+                _restrict_to_owner(path)
             yield db
         return
     # A database in memory ends with its connection, so the threads take turns with one that stays open.
@@ -1030,6 +1073,14 @@ def _connect_to_sqlite(path: Path, job: _Job[Any]) -> Iterator[sqlite3.Connectio
         if path not in _memory_connections:
             _memory_connections[path] = sqlite3.connect(":memory:", isolation_level=None, check_same_thread=False)
         yield _memory_connections[path]
+
+
+def _restrict_to_owner(path: Path) -> None:
+    """Never open the file outside SQLite: closing it would drop the locks of every connection in this process."""
+    try:
+        path.chmod(0o600)
+    except OSError as error:  # Some file systems have no modes.
+        _logger.warning("other users may be able to read %s, because once cannot change its mode: %s", path, error)
 
 
 class _Sqlite(NamedTuple):

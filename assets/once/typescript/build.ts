@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { VERSION } from "./once.ts";
 
-const FILES = ["once.ts", "../../../LICENSE", "README.md", "index.ts", "tsconfig.json"];
+const FILES = ["once.ts", "../../../LICENSE", "README.md", "tsconfig.json"];
 const ARCHIVE = `retryscope-once-${VERSION}.tgz`;
 
 // The build runs in a temporary folder, so that it leaves nothing in the clone.

@@ -1,6 +1,10 @@
 // Pin the key: send a write once per operation, across retries, restarts and hosts.
 //
-//   const operation = await once(`charge:${invoice.id}`, args, send, { material: ["customer", "amountCents"] });
+//   const operation = await once(`charge:${invoice.id}`, args, send, {
+//     material: ["customer", "amountCents"],
+//     keyLifetimeMs: 23 * 3_600_000, // A little less than the API keeps keys, or 0 if it keeps none.
+//     database: DATABASE, // Every worker must use the same one, and it must survive a redeploy.
+//   });
 //   if (operation.outcome === "unknown") {
 //     // Stop and tell a person, who follows "When the outcome is unknown" in the manual.
 //   }
@@ -14,7 +18,7 @@
 // Copyright (c) 2026 The retryscope contributors. SPDX-License-Identifier: MIT
 
 import { randomInt, randomUUID } from "node:crypto";
-import { existsSync } from "node:fs";
+import { chmodSync, existsSync } from "node:fs";
 import { constants } from "node:os";
 import path from "node:path";
 import type { DatabaseSync } from "node:sqlite";
@@ -25,8 +29,8 @@ export const VERSION = "0.1.13";
 
 const POSTGRES_TABLE = "public.once_operations";
 const ATTEMPTS = 4;
-// Keep this below the time for which the service retains keys. After that, a retry is a new write.
-const KEY_LIFETIME_MS = 23 * 3_600_000;
+// The longest key lifetime that a call takes from a record. A call that states its own has no such limit.
+const STORED_LIFETIME_MAX_MS = 23 * 3_600_000;
 /** The statuses with which most services reject a request before any effect. Pass those of your API as `rejections`. */
 export const REJECTIONS: readonly number[] = [400, 401, 402, 403, 404, 405, 413, 415, 422];
 const RATE_LIMITED = 429;
@@ -57,7 +61,7 @@ const CAUSES_MAX = 5;
 // S2  | no record; failed before this call; ready, but S3 would apply     | pin a new key -> ready, and read on
 // S3  | a material argument differs                                       | refuse
 // S4  | completed or failed                                               | return the record
-// S5  | ready                                                             | send -> sending
+// S5  | ready                                                             | send -> sending; refuse without a lifetime
 // S6  | the key expired or has a final error, or another may have worked  | wait while in flight, then return unknown
 // S7  | attempt in flight (not C4) and call under 10 s old; the key lasts | wait
 // S8  | otherwise                                                         | send the same key -> sending
@@ -80,14 +84,17 @@ const CAUSES_MAX = 5;
 // R1  | no record, or the given key or version belongs to an older key    | refuse
 // R2  | "completed"                                                       | -> completed
 // R3  | "failed", but the state is completed                              | refuse
-// R4  | "failed" with a version that has changed, or while in flight      | refuse
+// R4  | "failed" without the current version, or while in flight          | refuse
 // R5  | "failed"                                                          | -> failed; ready stays ready
 //
 // After F5 and F6, the call retries if the request was not sent or got a 429. A final response is never retried, so
 // a final 429 is failed in F6. C1, C2 and C6 end the 30 s of C4. S1, S6 and R4 count those 30 s, but S7 does not.
 //
 // A key's *lifetime* is the one that the call states. If it states none, it is the one that was stored for the record's
-// key, but at most the default. S5 and S8 store it, so a new key inherits the lifetime of the key before it.
+// key, but at most 23 hours. S5 and S8 store it, so a new key inherits the lifetime of the key before it. There is no
+// default: if neither states a lifetime, S5 refuses, and S6 counts the key as expired.
+//
+// S1 is for a database that is shared with a release up to 0.1.13, which accepts "failed" during an attempt.
 //
 // A record *needs review* if its outcome is unknown, or if another key may have worked. A decision with the current
 // version and nothing in flight acknowledges the other keys, until the next attempt begins or ends.
@@ -180,6 +187,16 @@ export class NotSentError extends Error {
   override name = "NotSentError";
 }
 
+/** The call would send, but neither it nor its record states a key lifetime. */
+class MissingLifetimeError extends TypeError {
+  constructor(id: string) {
+    super(
+      `operation ${id} needs \`keyLifetimeMs\`: pass a little less than the time for which the API keeps ` +
+        "idempotency keys. Pass 0 if it keeps no keys, or if you do not know.",
+    );
+  }
+}
+
 /** What one call of `once` asks for. */
 export type Call = {
   id: string;
@@ -203,7 +220,7 @@ export type Event = Start | Finish | Resolve;
 type Action = "send" | "wait" | "retry" | "return" | "replay" | "escalate";
 export type Decision = { operation: Operation; action: Action };
 
-/** Returns the next record and what to do, or throws ConflictError. It changes none of its arguments. */
+/** Returns the next record and what to do, or throws ConflictError or TypeError. It changes no argument. */
 export function decide(record: Stored | undefined, event: Event, nowMs: number): Decision {
   const stored = record && observe(record, nowMs);
   let next: Stored;
@@ -249,13 +266,17 @@ function hasUnacknowledgedKeys(stored: Stored): boolean {
 
 function start(before: Operation | undefined, event: Start, nowMs: number): [Stored, Action] {
   const { call } = event;
-  const lifetimeMs = keyLifetime(before, call);
+  const knownLifetimeMs = keyLifetime(before, call);
   if (before?.state === "failed" && before.inFlight) return [before, "wait"]; // S1
   const stored = !before || needsNewKey(before, event) ? pinNewKey(before, event) : before; // S2
   requireSameWrite(stored, call); // S3
   if (stored.state === "completed" || stored.state === "failed") return [stored, "replay"]; // S4
-  if (stored.state === "ready") return [beginAttempt({ ...stored, openedAt: nowMs }, lifetimeMs, nowMs), "send"]; // S5
+  if (stored.state === "ready") {
+    if (knownLifetimeMs === undefined) throw new MissingLifetimeError(call.id);
+    return [beginAttempt({ ...stored, openedAt: nowMs }, knownLifetimeMs, nowMs), "send"]; // S5
+  }
 
+  const lifetimeMs = knownLifetimeMs ?? 0;
   const keyMsLeft = lifetimeMs - Math.abs(nowMs - stored.openedAt);
   if (!(keyMsLeft > 0) || hasFinalError(stored) || otherKeys(stored).length) {
     return [stored, before?.inFlight ? "wait" : "escalate"]; // S6
@@ -266,9 +287,14 @@ function start(before: Operation | undefined, event: Start, nowMs: number): [Sto
   return [beginAttempt(stored, lifetimeMs, nowMs), "send"]; // S8
 }
 
-function keyLifetime(stored: Stored | undefined, call: Call): number {
+function keyLifetime(stored: Stored | undefined, call: Call): number | undefined {
   if (call.keyLifetimeMs !== undefined) return call.keyLifetimeMs;
-  return Math.min(stored?.keyLifetimes?.[stored.key] ?? Infinity, KEY_LIFETIME_MS);
+  const storedMs = stored?.keyLifetimes?.[stored.key];
+  return storedMs === undefined ? undefined : Math.min(storedMs, STORED_LIFETIME_MAX_MS);
+}
+
+function hasKeys({ sent, call }: Finish): boolean {
+  return (keyLifetime(sent, call) ?? 0) > 0;
 }
 
 /** Under the old key, the service may replay its rejection, or refuse corrected arguments. */
@@ -301,16 +327,17 @@ function timeToWait(stored: Stored, calledAt: number | undefined, nowMs: number)
 }
 
 function beginAttempt(stored: Stored, lifetimeMs: number, nowMs: number): Stored {
-  // JSON holds neither Infinity nor NaN, and no call takes more than the default from the record.
-  const keyLifetimes = { [stored.key]: lifetimeMs > 0 ? Math.min(lifetimeMs, KEY_LIFETIME_MS) : 0 };
+  // JSON holds neither Infinity nor NaN, and no call takes more than this from the record.
+  const keyLifetimes = { [stored.key]: lifetimeMs > 0 ? Math.min(lifetimeMs, STORED_LIFETIME_MAX_MS) : 0 };
   const attempt = { key: stored.key, revision: stored.revision + 1, startedAt: nowMs };
   return enter({ ...stored, keyLifetimes, pending: [...stored.pending, attempt] }, "sending", "no response yet");
 }
 
-function classify(stored: Stored, { call, sent, response, isNotSent }: Finish): AttemptResult {
+function classify(stored: Stored, event: Finish): AttemptResult {
+  const { call, sent, response, isNotSent } = event;
   const { status, final, running } = response ?? { status: 0 };
   // A 429 may answer an SDK's hidden retry, so by default it is trusted only if there is no other way to retry.
-  const isRejected = call.rejections.includes(status) || (status === RATE_LIMITED && !(keyLifetime(sent, call) > 0));
+  const isRejected = call.rejections.includes(status) || (status === RATE_LIMITED && !hasKeys(event));
 
   if (status >= 200 && status < 300 && !running) return "success"; // C1
   if (isRejected && final && !running) return "final rejection"; // C2
@@ -340,7 +367,7 @@ function endAttempt(stored: Stored, { key, revision }: Stored, result: AttemptRe
 }
 
 function finish(before: Stored, event: Finish, nowMs: number): [Stored, Action] {
-  const { call, sent, response, reason } = event;
+  const { sent, response, reason } = event;
   const result = classify(before, event);
   const stored = endAttempt(before, sent, result, nowMs);
 
@@ -350,7 +377,7 @@ function finish(before: Stored, event: Finish, nowMs: number): [Stored, Action] 
     return [enter({ ...stored, key, args, openedAt }, "completed", reason, response), "return"]; // F2
   }
   if (result === "unclear" || result === "running" || result === "final error") {
-    const mayRetry = keyLifetime(sent, call) > 0 && result !== "final error";
+    const mayRetry = hasKeys(event) && result !== "final error";
     return [enter(stored, "unknown", reason, response), mayRetry ? "retry" : "return"]; // F3
   }
   if (stored.state === "failed") return [stored, "replay"]; // F4
@@ -375,17 +402,13 @@ function settle(before: Operation | undefined, event: Resolve, nowMs: number): S
   }
   if (outcome === "completed") return stored.state === "completed" ? stored : enter(stored, "completed", note); // R2
   if (stored.state === "completed") throw new ConflictError(`operation ${id} is already completed`); // R3
-  if (version !== undefined && (stored.inFlight || version !== stored.version)) {
+  if (stored.inFlight || version !== stored.version) {
     const problem = stored.inFlight ? "has an attempt in flight" : "has changed since it was listed";
     throw new ConflictError(`operation ${id} ${problem}; list it again, wait, and check the service again`); // R4
   }
-
-  // R5. Only a version proves that the person saw the other keys. An attempt in flight stays pending, for S1.
-  if (stored.outcome === "failed") return stored;
-  const checkedKeys = version === undefined ? [stored.key] : [stored.key, ...stored.otherKeys];
-  const unchecked = Object.entries(stored.possibleEffects).filter(([each]) => !checkedKeys.includes(each));
-  const pending = attemptsInFlight(stored, nowMs);
-  return enter({ ...stored, pending, possibleEffects: Object.fromEntries(unchecked) }, "failed", note);
+  if (stored.outcome === "failed") return stored; // R5
+  // The version proves that the person has seen every key, and that no attempt has begun or ended since.
+  return enter({ ...stored, pending: [], possibleEffects: {} }, "failed", note);
 }
 
 function keepDecision(stored: Operation, { outcome, note, version }: Resolve, nowMs: number): Operation {
@@ -429,10 +452,10 @@ export type Result<Args = object> = Operation<Args> & { replayed: boolean };
 
 export type Storage<Database = string> = {
   /**
-   * A SQLite file, a postgresql:// URL, a pool, or ":memory:" for a test. Default: `once.db` beside this file.
+   * A SQLite file, a postgresql:// URL, a pool, or ":memory:" for a test.
    * Every worker must use the same database, and it must survive a redeploy.
    */
-  database?: Database;
+  database: Database;
 };
 
 export type Options<Args> = Storage<string | Pool> & {
@@ -440,8 +463,8 @@ export type Options<Args> = Storage<string | Pool> & {
   material?: readonly (keyof Args & string)[];
   attempts?: number;
   /**
-   * How long the service retains a key. If it ignores keys, pass 0.
-   * The default is the lifetime that an earlier call stored, and at most 23 hours.
+   * A little less than the service keeps keys, or 0 if it keeps none or you do not know.
+   * Only a retry may omit it, and then uses the stored lifetime, up to 23 hours.
    */
   keyLifetimeMs?: number;
   /** The statuses that prove that a request had no effect. */
@@ -460,12 +483,12 @@ export async function once<Args extends object>(
   operationId: string | number,
   args: Args,
   send: (key: string, args: Args) => Reply | Promise<Reply>,
-  options: Options<Args> = {},
+  options: Options<Args>,
 ): Promise<Result<Args>> {
   checkSpelling(options, ["database", "material", "attempts", "keyLifetimeMs", "rejections"]);
-  const { attempts = ATTEMPTS } = options;
-  const call = checkCall(operationId, args, options);
   const database = checkDatabase(options);
+  const call = checkCall(operationId, args, options);
+  const { attempts = ATTEMPTS } = options;
   let attempt = 0;
   let knownKey: string | undefined;
   let calledAt: number | undefined;
@@ -507,18 +530,19 @@ export async function once<Args extends object>(
  * Records a person's decision, with the `version` that was listed.
  *
  * First take the steps under "When the outcome is unknown" in the manual, which `retryscope starter` writes.
- * After "failed", `once` starts again with a new key. So "failed" throws ConflictError if a request has been in flight
- * since the listing. Without `version`, that is not checked. Either decision is refused if `version` or `key` belongs
- * to an older key. "completed" may correct "failed". With the listed `version`, it also acknowledges `otherKeys`.
+ * After "failed", `once` starts again with a new key. So "failed" requires `version`, and throws ConflictError if a
+ * request has been in flight since the listing. Either decision is refused if `version` or `key` belongs to an older
+ * key. "completed" may correct "failed". With the listed `version`, it also acknowledges `otherKeys`.
  * With PostgreSQL, this returns a promise.
  */
 export function resolve<Database extends string | Pool = string>(
   operationId: string | number,
   outcome: "completed" | "failed",
   note = "",
-  options: Storage<Database> & Checked = {},
+  options: Storage<Database> & Checked,
 ): Returned<Database, Operation> {
   checkSpelling(options, ["database", "key", "version"]);
+  const database = checkDatabase(options);
   const { key, version } = options;
   if (!["completed", "failed"].includes(outcome)) {
     throw new TypeError(`the outcome must be "completed" or "failed", not ${inspect(outcome)}`);
@@ -526,9 +550,15 @@ export function resolve<Database extends string | Pool = string>(
   if (version !== undefined && typeof version !== "string") {
     throw new TypeError(`the version must be the text in the record's field \`version\`, not ${inspect(version)}`);
   }
+  if (outcome === "failed" && version === undefined) {
+    throw new TypeError(
+      '"failed" requires `version`, because a retry may have taken effect since you looked. ' +
+        "Read the record's version with `get`, wait, check the service, and then pass that version.",
+    );
+  }
   const id = checkId(operationId);
   const event = { kind: "resolve", id, key, version, outcome, note: note || "resolved by a person" } as const;
-  const step = apply(checkDatabase(options), event);
+  const step = apply(database, event);
   const report = ({ operation }: Decision) => warnOfOtherKeys(operation);
   return (step instanceof Promise ? step.then(report) : report(step)) as Returned<Database, Operation>;
 }
@@ -537,9 +567,9 @@ export function resolve<Database extends string | Pool = string>(
  * Reads an operation, or returns undefined if it has no record. It sends nothing and changes nothing.
  * With PostgreSQL, it returns a promise. A `database` of the type `string` may be a URL, so await the result.
  */
-export function get<Database extends string | Pool = "once.db">(
+export function get<Database extends string | Pool>(
   operationId: string | number,
-  options: Storage<Database> = {},
+  options: Storage<Database>,
 ): MaybePromised<Database, Operation | undefined> {
   checkSpelling(options, ["database"]);
   const found = read(checkDatabase(options), checkId(operationId));
@@ -556,7 +586,7 @@ export function get<Database extends string | Pool = "once.db">(
  * It warns of a missing database and of each unreadable record. With PostgreSQL, it returns a promise.
  */
 export function unresolved<Database extends string | Pool = string>(
-  options: Storage<Database> = {},
+  options: Storage<Database>,
 ): Returned<Database, Operation[]> {
   checkSpelling(options, ["database"]);
   const listing = list(checkDatabase(options));
@@ -688,6 +718,7 @@ const TIME_UNITS = "[mnu]s|(milli|micro|nano)s|((m|milli|micro|nano)?sec(ond)?|m
  * JavaScript would ignore `keyLifetimeSeconds: 0`, and the write would be sent again. Other properties are accepted.
  */
 function checkSpelling<Given extends object>(options: Given, names: readonly (keyof Given & string)[]): void {
+  if (!options) return; // `checkDatabase` refuses a call without options.
   for (const name of names) {
     if (options[name] !== undefined) continue;
     const isTime = name.endsWith("Ms");
@@ -702,7 +733,8 @@ function checkSpelling<Given extends object>(options: Given, names: readonly (ke
 }
 
 function checkCall<Args extends object>(operationId: unknown, given: Args, options: Options<Args>): Call {
-  const { material, keyLifetimeMs, rejections = REJECTIONS } = options;
+  const { material, rejections = REJECTIONS } = options;
+  const keyLifetimeMs = options.keyLifetimeMs ?? undefined; // In JavaScript, null states no lifetime either.
   const args = JSON.parse(JSON.stringify(given, refuseLoss)) as Args;
   const missing = material?.filter((name) => !(name in args)) ?? [];
   if (missing.length) throw new TypeError(`material names arguments that are missing: ${missing.join(", ")}`);
@@ -771,12 +803,15 @@ const MEMORY_NAME = /^((file:)?:memory:(\?.*)?|file:.*[?&]mode=memory(&.*)?)$/;
  * Makes a file's path absolute, so only a database in memory keeps a relative name.
  * It calls no method of an object, which may hold the application's transaction.
  */
-function checkDatabase(options: Storage<string | Pool>): string | Pool {
-  const { database } = options;
-  if (database === undefined || database === null) {
-    const file = path.resolve(import.meta.dirname, "once.db");
-    if ("database" in options) process.emitWarning(`the option "database" is ${database}, so once uses ${file}`);
-    return file;
+function checkDatabase(options: Storage<string | Pool> | undefined): string | Pool {
+  const database = options?.database;
+  if (!database) {
+    const earlierDefault = path.resolve(import.meta.dirname, "once.db");
+    throw new TypeError(
+      "retryscope-once requires `database`: pass a file that survives a redeploy, a URL or a pool. " +
+        `The default of earlier releases was ${earlierDefault}. If you have such a file, move it to a lasting ` +
+        "place while no worker runs, and pass it: without its records, earlier writes would be repeated.",
+    );
   }
   if (typeof database === "string") {
     if (isPostgres(database)) return database;
@@ -802,7 +837,7 @@ function isPostgres(database: string | Pool): database is PostgresUrl | Pool {
 /** The only place where a record changes. It returns after the commit, and then holds no lock or connection. */
 function apply(database: string | Pool, event: Event): Step | Promise<Step> {
   const { id } = event.kind === "resolve" ? event : event.call;
-  const mayCreate = event.kind !== "resolve";
+  const mayCreate = mayCreateRecord(event);
   const change = (row: Row | undefined, nowMs: number) => {
     const stored = row && parse(row);
     const step = { ...decide(stored, event, nowMs), nowMs };
@@ -811,6 +846,7 @@ function apply(database: string | Pool, event: Event): Step | Promise<Step> {
   };
   const refuse = (error: unknown): never => {
     if (!(error instanceof MissingTableError)) throw error;
+    if (event.kind === "start") throw new MissingLifetimeError(id);
     throw new ConflictError(`there is no operation ${id}, because ${error.message}`);
   };
   if (isPostgres(database)) {
@@ -831,6 +867,11 @@ function apply(database: string | Pool, event: Event): Step | Promise<Step> {
   } catch (error) {
     return refuse(error);
   }
+}
+
+/** An event that needs an existing record must not leave a new file or table behind. */
+function mayCreateRecord(event: Event): boolean {
+  return event.kind === "start" ? event.call.keyLifetimeMs !== undefined : event.kind === "finish";
 }
 
 function read(database: string | Pool, id: string): Operation | undefined | Promise<Operation | undefined> {
@@ -935,7 +976,8 @@ function upgrade(earlier: Operation): Stored {
 }
 
 function toStorageError(error: unknown): Error {
-  if (error instanceof ConflictError || error instanceof MissingTableError) return error;
+  const isRefusal = error instanceof ConflictError || error instanceof MissingLifetimeError;
+  if (isRefusal || error instanceof MissingTableError) return error;
   return new StorageError(`the database of once failed: ${describe(error)}`, { cause: error });
 }
 
@@ -1021,11 +1063,27 @@ const memoryConnections = new Map<string, DatabaseSync>();
 function connectToSqlite(file: string): DatabaseSync {
   // Loading SQLite prints a warning, so it is not imported above.
   const sqlite = process.getBuiltinModule("node:sqlite");
-  if (path.isAbsolute(file)) return new sqlite.DatabaseSync(file);
+  if (path.isAbsolute(file)) {
+    const isNew = !existsSync(file);
+    const db = new sqlite.DatabaseSync(file);
+    if (isNew) restrictToOwner(file);
+    return db;
+  }
   // Every connection of the process, in any thread, reaches the same database under this name.
   const name = `file:/once-${encodeURIComponent(file)}?vfs=memdb`;
   if (!memoryConnections.has(name)) memoryConnections.set(name, new sqlite.DatabaseSync(name));
   return new sqlite.DatabaseSync(name);
+}
+
+/** Never open the file outside SQLite: closing it would drop the locks of every connection in this process. */
+function restrictToOwner(file: string): void {
+  try {
+    chmodSync(file, 0o600);
+  } catch (error) {
+    // Some file systems have no modes.
+    const problem = `once cannot change its mode: ${describe(error)}`;
+    process.emitWarning(`other users may be able to read ${file}, because ${problem}`);
+  }
 }
 
 /** The file of an earlier release gets its index in a listing, because a call of `once` should not wait for that. */

@@ -8,7 +8,7 @@ use super::Language;
 const SOURCE: &str = include_str!("../../../assets/once/manual.md");
 
 /// Each pair is the whole text between two backticks, in Python and in TypeScript.
-const NAMES: [(&str, &str); 18] = [
+const NAMES: [(&str, &str); 20] = [
     ("agent.py", "agent.ts"),
     ("once.py", "once.ts"),
     ("service.py", "service.ts"),
@@ -24,6 +24,8 @@ const NAMES: [(&str, &str); 18] = [
     ("operation_id", "operationId"),
     ("other_keys", "otherKeys"),
     ("retry_after_seconds", "retryAfterMs"),
+    ("attempts=1", "attempts: 1"),
+    ("key_lifetime_seconds=0", "keyLifetimeMs: 0"),
     ("None", "undefined"),
     ("get(operation_id, database=...)", "await get(operationId, { database })"),
     ("Response(402, body, final=True)", "{ status: 402, body, final: true }"),

@@ -24,7 +24,7 @@ ARGS = {"customer": "acme", "amountCents": 4900, "description": "first"}
 CREATED = {"status": 201, "body": {"id": "ch_1"}}
 DECLINED = {"status": 402, "body": "declined"}
 RATE_LIMITED = {"status": 429, "body": "", "retryAfterMs": 1000}
-# `once` pins no new key while an attempt counts as in flight.
+# `once` refuses "failed" while an attempt counts as in flight.
 IN_FLIGHT_MAX_SECONDS = 30
 
 
@@ -55,8 +55,8 @@ class Caller:
             else:
                 self.finish(process, reply)
 
-    def resolve(self, id: str, outcome: str, note: str = "", with_version: bool = False) -> None:
-        job = json.dumps({"id": id, "outcome": outcome, "note": note, "withVersion": with_version})
+    def resolve(self, id: str, outcome: str, note: str = "") -> None:
+        job = json.dumps({"id": id, "outcome": outcome, "note": note})
         subprocess.run([*self.command, job], check=True)
 
 
@@ -84,11 +84,11 @@ def write_operations(caller: Caller) -> None:
     # A person decides that a slow request has failed. A second key succeeds, and then the first one does too.
     for id in ("duplicate", "acknowledged"):
         slow = caller.start(id)
-        caller.resolve(id, "failed")
         time.sleep(IN_FLIGHT_MAX_SECONDS + 1)
+        caller.resolve(id, "failed")
         caller.once(id, CREATED)
         caller.finish(slow, CREATED)
-    caller.resolve("acknowledged", "completed", "refunded one", with_version=True)
+    caller.resolve("acknowledged", "completed", "refunded one")
 
 
 def capture(commit: str, program: str, language: str, folder: Path) -> None:

@@ -5,7 +5,7 @@ import { get, NotSentError, once, type Pool, type Reply, resolve } from "./once.
 
 type Job =
   | { id: string; args: object; hasKeys: boolean }
-  | { id: string; outcome: "completed" | "failed"; note: string; withVersion: boolean };
+  | { id: string; outcome: "completed" | "failed"; note: string };
 
 async function send(): Promise<Reply> {
   console.log("sending");
@@ -18,9 +18,9 @@ async function send(): Promise<Reply> {
 const database = process.argv[2] as string | Pool;
 const job = JSON.parse(process.argv[3]!) as Job;
 if ("outcome" in job) {
-  const checked = job.withVersion ? { version: (await get(job.id, { database }))!.version } : {};
-  await resolve(job.id, job.outcome, job.note, { ...checked, database });
+  const { version } = (await get(job.id, { database }))!;
+  await resolve(job.id, job.outcome, job.note, { version, database });
 } else {
-  const lifetime = job.hasKeys ? {} : { keyLifetimeMs: 0 };
-  await once(job.id, job.args, send, { attempts: 1, ...lifetime, database });
+  const keyLifetimeMs = job.hasKeys ? 23 * 3_600_000 : 0;
+  await once(job.id, job.args, send, { attempts: 1, keyLifetimeMs, database });
 }

@@ -21,8 +21,8 @@ def send(key: str, args: object) -> Response:
 database = sys.argv[1]
 job = json.loads(sys.argv[2])
 if "outcome" in job:
-    version = get(job["id"], database=database).version if job["withVersion"] else None
+    version = get(job["id"], database=database).version
     resolve(job["id"], job["outcome"], job["note"], version=version, database=database)
 else:
-    lifetime = None if job["hasKeys"] else 0
+    lifetime = 23 * 3600 if job["hasKeys"] else 0
     once(job["id"], job["args"], send, attempts=1, key_lifetime_seconds=lifetime, database=database)

@@ -16,7 +16,10 @@ def fixture(language, release, store):
     return DATA / "once" / language / f"once-{release}.{suffix}"
 
 
+def version(release):
+    return tuple(map(int, VERSIONS[release].split(".")))
+
+
 def source_folder(language, release):
     """The folder that has the source of `once` in a release's commit."""
-    version = tuple(map(int, VERSIONS[release].split(".")))
-    return f"assets/once/{language}" if version >= (0, 1, 8) else f"assets/starter/{language}/solution"
+    return f"assets/once/{language}" if version(release) >= (0, 1, 8) else f"assets/starter/{language}/solution"

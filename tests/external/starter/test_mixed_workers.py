@@ -1,5 +1,8 @@
 """Workers of earlier releases share operations with today's. They send no second key, and erase no history."""
 
+import threading
+import time
+
 import pytest
 import releases
 from stub import stub
@@ -56,12 +59,67 @@ def test_an_older_worker_keeps_the_history_and_a_final_error_stays_with_its_key(
     assert new.run() == old.run() == []
 
 
-def test_an_older_worker_keeps_the_lifetime_and_it_stays_with_its_key(workers):
+def test_an_older_worker_keeps_the_lifetime_and_it_stays_with_its_key(workers, release):
     new, old = workers
     with stub(429, 500, 500, 201) as (url, requests):
         assert [worker.once("a", url, has_keys=False)["state"] for worker in (new, old)] == ["ready", "unknown"]
         assert (new.once("a", url, has_keys=None)["outcome"], len(requests)) == ("unknown", 2)
 
-        old.run(id="a", outcome="failed")
-        assert [old.once("a", url)["outcome"], new.once("a", url, has_keys=None)["outcome"]] == ["unknown", "completed"]
+        old.run(id="a", outcome="failed", options={"version": new.get("a")["version"]})
+        assert old.once("a", url)["outcome"] == "unknown"
+        # If the older worker stored no lifetime for its key, only a call that states one may resend it.
+        stores_lifetime = releases.version(release) >= (0, 1, 4)
+        assert new.once("a", url, has_keys=None)["outcome"] == ("completed" if stores_lifetime else "unknown")
+        assert new.once("a", url)["outcome"] == "completed"
     assert requests[1].key != requests[2].key == requests[3].key
+
+
+on_0_1_13 = pytest.mark.parametrize("release", ["c728acd9"], indirect=True)
+
+
+@on_0_1_13
+def test_the_stored_default_of_0_1_13_is_used_unless_a_call_passes_0(workers):
+    new, old = workers
+    with stub(500, 500, 201) as (url, requests):
+        assert [old.once(id, url, has_keys=None)["outcome"] for id in "ab"] == ["unknown"] * 2
+
+        assert new.once("a", url, has_keys=False)["outcome"] == "unknown"
+        assert new.once("b", url, has_keys=None)["outcome"] == "completed"
+    assert [each.path for each in requests] == ["/a", "/b", "/b"]
+
+
+@on_0_1_13
+def test_a_refusal_leaves_nothing_that_a_worker_of_0_1_13_could_misread(workers):
+    new, old = workers
+    with stub(500, 201) as (url, requests):
+        assert new.once("a", url, has_keys=None)["error"].startswith("TypeError: ")
+        listed = old.once("a", url)
+        assert new.run(id="a", outcome="failed")["error"].startswith("TypeError: ")
+
+        assert old.get("a")["version"] == listed["version"]
+        assert old.once("a", url)["outcome"] == "completed"
+    assert requests == requests[:1] * 2
+
+
+@on_0_1_13
+def test_no_new_key_is_sent_if_0_1_13_accepts_failed_during_a_request(workers, start_worker):
+    new, old = workers
+    third = start_worker(old.command[2])
+    has_arrived, may_respond = threading.Event(), threading.Event()
+
+    def respond_late(_):
+        has_arrived.set()
+        may_respond.wait(60)
+        return 201
+
+    with stub(respond_late) as (url, requests):
+        third.submit_once("a", url)
+        assert has_arrived.wait(60)
+        assert old.run(id="a", outcome="failed")["state"] == "failed"
+        new.submit_once("a", url)
+        # The call is waiting by now, or on a slow machine, it finds the result.
+        time.sleep(1)
+        may_respond.set()
+
+        assert [worker.result()["outcome"] for worker in (third, new)] == ["completed"] * 2
+    assert len(requests) == 1

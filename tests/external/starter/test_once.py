@@ -7,12 +7,14 @@ import shutil
 import sqlite3
 import sys
 from contextlib import closing
+from pathlib import Path
 
 import psycopg
 import pytest
 import releases
 from stub import stub
 
+UPGRADING = Path(__file__).parents[3] / "docs/reference/upgrading.md"
 TESTS = {"python": "solution/test_once", "typescript": "solution/once.test"}
 # The state of each operation in the files that earlier releases wrote.
 STATES = {
@@ -113,6 +115,52 @@ def test_a_database_of_an_earlier_release_opens(exercise, start_worker, request,
         assert {stored[id]["key"], *result.get("other_keys", result.get("otherKeys"))} <= set(result["keys"]), id
 
 
+@pytest.mark.parametrize(("release", "store"), releases.ALL)
+def test_the_query_in_upgrading_finds_each_operation_that_a_person_resolved(
+    exercise, start_worker, request, tmp_path, release, store
+):
+    sqlite_query, postgresql_query = re.findall(r"```sql\n(.*?)```", UPGRADING.read_text(), re.S)
+    fixture = releases.fixture(exercise.language, release, store)
+    if store == "sqlite":
+        database = shutil.copy(fixture, tmp_path)
+        ids = list(records(database))
+    else:
+        cluster = request.getfixturevalue("cluster")
+        database, ids = cluster.url, list(restore(cluster, fixture))
+
+    # These are today's records. Their arguments resemble a decision, and have a character that JSON functions refuse.
+    worker = start_worker(database)
+    args = {"amountCents": 1, "decisions": [{"by": "Ada\0"}], "response": {"text": "yes"}}
+    with stub(500, 201, 201) as (url, _):
+        unknown = worker.run(id="paid-after-failed", url=url, hasKeys=False, args=args)
+        worker.run(id="paid-after-failed", outcome="failed", options={"version": unknown["version"]})
+        for id in ("paid-after-failed", "paid-at-once"):
+            assert worker.run(id=id, url=url, hasKeys=False, args=args)["outcome"] == "completed"
+
+    if store == "sqlite":
+        with closing(sqlite3.connect(database)) as db:
+            rows = db.execute(sqlite_query).fetchall()
+    else:
+        rows = cluster.query(postgresql_query)
+
+    expected = {"paid-after-failed", "resolved", *({"resolved-as-failed"} & set(ids))}
+    if releases.version(release) > (0, 1, 1):  # Earlier releases lose a decision when they pin a new key.
+        expected |= {"duplicate", "acknowledged"}
+    assert {id for id, *_ in rows} == expected
+
+
+def test_an_added_argument_is_no_conflict_if_the_earlier_ones_are_material(start_worker, tmp_path):
+    worker = start_worker(tmp_path / "once.db")
+    with_invoice = {"amountCents": 4900, "invoice": 1042}
+    with stub(500, 201) as (url, requests):
+        job = {"id": "a", "url": url, "hasKeys": True}
+        worker.run(**job, args={"amountCents": 4900}, material=None)
+
+        assert worker.run(**job, args=with_invoice, material=None)["error"].startswith("ConflictError")
+        assert worker.run(**job, args=with_invoice, material=["amountCents"])["outcome"] == "completed"
+    assert requests == requests[:1] * 2
+
+
 @pytest.mark.parametrize(("release", "store"), releases.REFUSING)
 def test_a_worker_of_an_earlier_release_sends_nothing_for_a_new_record(
     exercise, start_worker, request, tmp_path, release, store
@@ -144,7 +192,7 @@ logging.basicConfig(level=logging.INFO)
 def buggy_send(key, args):
     raise KeyError("secret message")
 for send in (buggy_send, lambda *_: Response(201, "secret body")):
-    once("charge:1", {"card": "secret argument"}, send, attempts=1)
+    once("charge:1", {"card": "secret argument"}, send, attempts=1, key_lifetime_seconds=3600, database=":memory:")
 """,
     "typescript": """
 import { once } from "./once.ts";
@@ -152,7 +200,7 @@ function buggySend() {
   throw new RangeError("secret message");
 }
 for (const send of [buggySend, () => ({ status: 201, body: "secret body" })]) {
-  await once("charge:1", { card: "secret argument" }, send, { attempts: 1 });
+  await once("charge:1", { card: "secret argument" }, send, { attempts: 1, keyLifetimeMs: 3_600_000, database: ":memory:" });
 }
 """,
 }
@@ -183,6 +231,53 @@ def test_a_database_in_memory_ends_with_its_process(exercise, start_worker, tmp_
         # Node.js prints a warning only after the call has returned, hence the second call.
         assert [worker.once("a", url)["replayed"] for _ in range(2)] == [True, True]
         assert f"existing file {folder / name}" in worker_log.read()
+
+
+# Another connection of the process takes the lock just after `once` has created the file. In place of the first
+# statement of `once`, the program runs the command that it was given, and ends.
+RIVAL_CONNECTION = {
+    "python": """
+import os, sqlite3, sys
+from once import once
+connect = sqlite3.connect
+class Connection(sqlite3.Connection):
+    def __init__(self, path, **options):
+        super().__init__(path, **options)
+        self.rival = connect(path)
+        self.rival.execute("BEGIN IMMEDIATE")
+    def execute(self, *_):
+        os._exit(os.system(sys.argv[1]) != 0)
+sqlite3.connect = Connection
+once("a", {}, print, key_lifetime_seconds=0, database="new.db")
+""",
+    "typescript": """
+import { spawnSync } from "node:child_process";
+import { once } from "./once.ts";
+const sqlite = process.getBuiltinModule("node:sqlite");
+const { DatabaseSync } = sqlite;
+sqlite.DatabaseSync = class extends DatabaseSync {
+  constructor(path) {
+    super(path);
+    this.rival = new DatabaseSync(path);
+    this.rival.exec("BEGIN IMMEDIATE");
+  }
+  exec() {
+    process.exit(spawnSync(process.argv[2], { shell: true, stdio: "inherit" }).status);
+  }
+};
+await once("a", {}, console.log, { keyLifetimeMs: 0, database: "new.db" });
+""",
+}
+
+
+def test_setting_the_mode_of_a_new_file_drops_no_lock(exercise):
+    exercise.file("solution/rival").write_text(RIVAL_CONNECTION[exercise.language])
+    take_lock = """python3 -c 'import sqlite3; sqlite3.connect("new.db", timeout=0).execute("BEGIN IMMEDIATE")'"""
+
+    result = exercise.run("solution/rival", take_lock)
+
+    assert "database is locked" in result.stderr, result.stderr
+    assert (exercise.folder / "new.db").stat().st_mode & 0o777 == 0o600
 
 
 @pytest.mark.parametrize("exercise", ["typescript"], indirect=True)

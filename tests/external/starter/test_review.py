@@ -25,6 +25,10 @@ WAIT_WHILE_PENDING = "If one is pending, wait and search again."
 FIND_INVOICE = "If you cannot tell which invoice a charge is for, decide nothing until you know."
 OPEN_TICKET = "Open a ticket, because workers will report the invoice as paid, and nothing will list it."
 STOP_WORKERS = 'Resolve it as "completed", without `version`. That stops every worker, for good.'
+CREATE_RECORD = (
+    "If it has no record yet, first call `once` with the invoice's arguments, `key_lifetime_seconds=0`, `attempts=1`, "
+    "and a `send` that only raises `NotSentError`."
+)
 WAIT_AND_SEARCH = "Wait and search, as above. Refund any second charge."
 CLOSE_OR_PAY = "If a charge succeeded, close the ticket. Otherwise pay, and repeat the previous step."
 
@@ -105,7 +109,9 @@ class Person:
         text = re.search(r"One person takes these steps\..*?\n\n```", self.manual, re.S)[0]
         self.text = " ".join(text.split())
         self.steps = re.findall(r"^\d\. \*\*(.+?)\*\*", text, re.M)
-        self.steps_by_hand = re.findall(r"^- (.*)", text, re.M)
+        # TypeScript's manual has its own spelling of the options.
+        text = text.replace("keyLifetimeMs: 0", "key_lifetime_seconds=0").replace("attempts: 1", "attempts=1")
+        self.steps_by_hand = re.findall(r"^- (.*)", text.replace("\n  ", " "), re.M)
         self.id, self.case = self.service.invoice, self.service.case
         self.cards = list(self.case.cards)
 
@@ -190,7 +196,7 @@ class Person:
     def pay_by_hand(self):
         actions = {
             OPEN_TICKET: self.open_ticket,
-            STOP_WORKERS: self.stop_workers,
+            f"{STOP_WORKERS} {CREATE_RECORD}": self.stop_workers,
             WAIT_AND_SEARCH: self.wait_and_search,
             CLOSE_OR_PAY: self.close_or_pay,
         }
@@ -202,6 +208,10 @@ class Person:
         yield
 
     def stop_workers(self):
+        if self.process.get(self.id) is None:
+            yield
+            self.process.once(self.id, "not sent", has_keys=False)
+            yield
         self.listed = self.resolve("completed")
         yield
 
@@ -304,6 +314,24 @@ def test_a_declined_payment_by_hand_leaves_the_ticket_open(exercise, endings):
         expected = {paid} if case.does_first_request_charge else {unpaid, paid} if case.has_keys else {unpaid}
 
         assert endings(manual_of(exercise), case) == expected, case
+
+
+@on_both_databases
+@pytest.mark.parametrize("has_keys", [False, True])
+@pytest.mark.parametrize("status", [201, 504])
+def test_paying_an_invoice_without_a_record_by_hand_makes_one_charge(exercise, database, start_worker, has_keys, status):
+    worker, process = (start_worker(database) for _ in range(2))
+    case = Case(has_keys=has_keys, later_status=status)
+    # The person takes fewer actions than this, so the worker also comes after the last.
+    for worker_gap in range(12):
+        service = Service(case, f"invoice-{worker_gap}", requests=1)
+        with stub(service.respond) as (url, _):
+            for gap, _ in enumerate(Person(manual_of(exercise), process, service, url).pay_by_hand()):
+                if gap == worker_gap:
+                    worker.once(service.invoice, url, has_keys)
+
+            assert worker.once(service.invoice, url, has_keys)["outcome"] == "completed"
+        assert [charge.is_refunded for charge in service.charges] == [False], worker_gap
 
 
 @on_both_databases

@@ -19,7 +19,7 @@ GUARDS = {
         "typescript": ("${revision}.${inFlight", "${inFlight"),
     },
     "failed is refused in flight": {
-        "python": ("(stored.in_flight or event", "(event"),
+        "python": ("if stored.in_flight or event", "if event"),
         "typescript": ("(stored.inFlight || version", "(version"),
     },
     "no new key is sent in flight": {
@@ -41,6 +41,27 @@ GUARDS = {
     "only a final rejection settles other attempts": {
         "python": ("is_rejected and response.final", "is_rejected"),
         "typescript": ("isRejected && final", "isRejected"),
+    },
+}
+# For each default of 0.1.13, the edit that brings it back, and a step on the way to the failure.
+UNSAFE_DEFAULTS = {
+    "a new key lasts 23 hours": {
+        "python": ("raise _MissingLifetimeError\n", "lifetime = 23 * 3600\n"),
+        "typescript": (
+            "throw new MissingLifetimeError(call.id);",
+            'return [beginAttempt({ ...stored, openedAt: nowMs }, 23 * 3_600_000, nowMs), "send"];',
+        ),
+        "step": "key 0 is sent without a lifetime",
+    },
+    "a key without a stored lifetime lasts 23 hours": {
+        "python": ("lifetime = lifetime or 0", "lifetime = 23 * 3600 if lifetime is None else lifetime"),
+        "typescript": ("knownLifetimeMs ?? 0", "knownLifetimeMs ?? 23 * 3_600_000"),
+        "step": "the record loses its lifetime",
+    },
+    "failed needs no version": {
+        "python": ("or event.version != stored.version", "or event.version not in (None, stored.version)"),
+        "typescript": ("|| version !== stored.version", "|| (version ?? stored.version) !== stored.version"),
+        "step": "the person decides failed",
     },
 }
 # What the search needs in order to run on fc4156b8, whose records have no version.
@@ -73,7 +94,8 @@ export function decide(stored, event, nowMs) {
 """,
 }
 # Hands each event of some kinds to an earlier release, whose `send` sets no mark. Only some attempts end there, and
-# none that gets a running response: fcd44bd1 cannot hear one, with or without today's workers beside it.
+# none that gets a running response: fcd44bd1 cannot hear one, with or without today's workers beside it. An event
+# that lacks a lifetime or a version stays with today's rules, because the earlier defaults were unsafe on their own.
 MIXED_DECIDE = {
     "python": """
 import earlier
@@ -82,6 +104,8 @@ decide_today = decide
 def decide(stored, event, now):
     kind = type(event).__name__
     is_todays = kind == "Finish" and (event.sent.revision % 2 or getattr(event.result, "running", False))
+    is_todays |= kind == "Start" and event.call.key_lifetime_seconds is None
+    is_todays |= kind == "Resolve" and event.version is None
     if is_todays or kind.lower() not in KINDS:
         return decide_today(stored, event, now)
     if kind == "Finish" and isinstance(event.result, Response):
@@ -94,7 +118,8 @@ earlier.Operation, earlier.ConflictError, earlier.NotSentError = Operation, Conf
 import * as earlier from "./earlier.ts";
 
 export function decide(stored, event, nowMs) {
-  if (!KINDS.includes(event.kind) || event.sent?.revision % 2 || event.response?.running) {
+  const needsDefault = (event.kind === "resolve" ? event.version : event.call.keyLifetimeMs) === undefined;
+  if (needsDefault || !KINDS.includes(event.kind) || event.sent?.revision % 2 || event.response?.running) {
     return decideToday(stored, event, nowMs);
   }
   try {
@@ -144,6 +169,14 @@ def test_the_search_fails_without_a_guard(exercise, guard):
     search_two_attempts(exercise)  # Each guard is needed even then, and the search is much faster.
     failure = first_failure(exercise)
     assert "the person decides" in failure or "a false failed" in failure
+
+
+@pytest.mark.parametrize("default", UNSAFE_DEFAULTS)
+def test_the_search_fails_with_an_unsafe_default(exercise, default):
+    path = exercise.file("solution/once")
+    path.write_text(edit(path.read_text(), *UNSAFE_DEFAULTS[default][exercise.language]))
+    search_two_attempts(exercise)
+    assert UNSAFE_DEFAULTS[default]["step"] in first_failure(exercise)
 
 
 @pytest.mark.parametrize("kinds", [["start", "resolve"], ["finish"]], ids="+".join)

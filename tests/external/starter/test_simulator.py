@@ -200,8 +200,8 @@ CHANGES = {
     "F5": ("if stored.pending or stored.possible_effects:", "if stored.pending:"),
     "F6": ('"ready" if is_temporary else "failed"', '"failed"'),
     "R2": ('else stored.enter("completed", event.note)', "else stored"),
-    "R4, in flight": ("(stored.in_flight or event.version != stored.version)", "event.version != stored.version"),
-    "R4, another version": ("(stored.in_flight or event.version != stored.version)", "stored.in_flight"),
+    "R4, in flight": ("stored.in_flight or event.version != stored.version", "event.version != stored.version"),
+    "R4, another version": ("stored.in_flight or event.version != stored.version", "stored.in_flight"),
     "R5": ('.enter("failed", event.note)', '.enter("unknown", event.note)'),
     "rejections": ("REJECTIONS = (400, 401, 402,", "REJECTIONS = (400, 401,"),
 }

@@ -16,12 +16,14 @@ APPLICATION = {
     "python": """
 import os, types
 URL = os.environ.get("URL") or os.environ["RETRYSCOPE_URL"] + "/charges"
+DATABASE = os.path.abspath("once.db")
 DATABASE_URL = os.environ.get("DATABASE_URL")
 invoice = types.SimpleNamespace(id=1042, customer="acme", amount_cents=4900)
 text_from_the_model = "Invoice 1042"
 """,
     "typescript": """
 const API_URL = process.env.URL ?? `${process.env.RETRYSCOPE_URL}/charges`;
+const DATABASE = `${process.cwd()}/once.db`;
 const DATABASE_URL = process.env.DATABASE_URL;
 const invoice = { id: 1042, customer: "acme", amountCents: 4900 };
 const textFromTheModel = "Invoice 1042";
@@ -172,7 +174,7 @@ def test_the_guide_to_operations(exercise, cluster):
 from retryscope_once import Response, once
 DATABASE, archived_ids = DATABASE_URL, ["paid", "open", "never sent"]
 for id, status in [("paid", 201), ("recent", 201), ("open", 500)]:
-    once(id, {}, lambda *_: Response(status), attempts=1, database=DATABASE)
+    once(id, {}, lambda *_: Response(status), attempts=1, key_lifetime_seconds=3600, database=DATABASE)
 """
     an_hour_later = "import time; later = time.time() + 3600; time.time = lambda: later"
     cluster.query("CREATE ROLE app LOGIN")

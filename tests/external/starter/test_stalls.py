@@ -53,7 +53,8 @@ import once
 once.DATABASE_TIMEOUT_SECONDS = 3600
 
 async def main():
-    calls = [asyncio.create_task(once.once_async(id, {}, sys.exit, database=sys.argv[1])) for id in range(1, 101)]
+    options = {"key_lifetime_seconds": 0, "database": sys.argv[1]}
+    calls = [asyncio.create_task(once.once_async(id, {}, sys.exit, **options)) for id in range(1, 101)]
     while sum(len(queue.jobs) + queue.threads for queue in once._Queue.by_database.values()) < len(calls):
         await asyncio.sleep(0.01)
     for call in calls:
@@ -83,10 +84,10 @@ import { once } from "./once.ts";
 const pool = new pg.Pool({ connectionString: process.argv[2], max: 1 });
 const held = await pool.connect();
 for (const database of [pool, held, new pg.Client()]) {
-  await once("a", {}, () => process.exit(1), { database }).catch((error) => console.log(error.name));
+  await once("a", {}, () => process.exit(1), { keyLifetimeMs: 0, database }).catch((error) => console.log(error.name));
 }
 held.release();
-console.log((await once("a", {}, () => ({ status: 201 }), { database: pool })).outcome);
+console.log((await once("a", {}, () => ({ status: 201 }), { keyLifetimeMs: 0, database: pool })).outcome);
 await pool.end();
 """
 

@@ -2,7 +2,8 @@
 
 A worker reads one job per line, and prints the operation or {"error": TEXT}. A job with a `url` calls `once` with one
 attempt, a job with an `outcome` calls `resolve`, a job with only an `id` calls `get`, and an empty job calls
-`unresolved`. A job's `marks` go into the response, and its `options` to `resolve`.
+`unresolved`. A job's `marks` go into the response, its `material` to `once`, and its `options` to `resolve`. If the
+`url` is "not sent", `send` raises NotSentError.
 """
 
 import json

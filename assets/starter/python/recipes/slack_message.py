@@ -2,6 +2,7 @@
 
 import os
 import sys
+from pathlib import Path
 
 from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError
@@ -11,6 +12,8 @@ from once import Args, Response, once
 # In production, remove `base_url`, and supply your own token. An empty `retry_handlers` turns off the SDK's retries.
 API = os.environ.get("RETRYSCOPE_URL", "http://127.0.0.1:4242")
 slack = WebClient("xoxb-test", base_url=f"{API}/", retry_handlers=[], timeout=5)
+# In production, use a database that every worker shares, and that survives a redeploy.
+DATABASE = Path(__file__).absolute().with_name("once.db")
 
 # Only these errors prove that nothing was posted. Slack says that `internal_error` and `fatal_error` may follow a
 # partial success, so every error that is not listed becomes a 500, which leaves the outcome unknown.
@@ -45,7 +48,9 @@ if __name__ == "__main__":
     if len(sys.argv) != 2 or sys.argv[1].startswith("-"):
         sys.exit(__doc__)
     message = {"channel": "#support", "text": f"Case {sys.argv[1]} needs attention."}
-    operation = once(f"notify:{sys.argv[1]}", message, send_message, material=["channel"], key_lifetime_seconds=0)
+    operation = once(
+        f"notify:{sys.argv[1]}", message, send_message, material=["channel"], key_lifetime_seconds=0, database=DATABASE
+    )
     print(f"{operation.id}, reference {operation.key}: {operation.response or operation.reason}")
     print(operation.outcome)
     sys.exit(0 if operation.outcome == "completed" else 1)

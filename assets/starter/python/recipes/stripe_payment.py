@@ -19,6 +19,7 @@ from once import RATE_LIMITED, REJECTIONS, Args, ConflictError, NotSentError, Op
 TIMEOUT_SECONDS = 10
 # This must expire first, because only then is it certain that nothing was sent. It applies to TCP and again to TLS.
 CONNECT_TIMEOUT_SECONDS = 3
+KEY_LIFETIME_SECONDS = 23 * 3600  # Stripe keeps a key for at least 24 hours.
 MATERIAL = ["customer", "amount", "currency"]
 
 
@@ -136,7 +137,13 @@ async def charge_invoice(invoice: Invoice, pool: ConnectionPool) -> Operation:
     async def pay(material: list[str]) -> Operation:
         rejections = [*REJECTIONS, RATE_LIMITED]  # A 429 proves no effect, because `send_payment` makes one write.
         return await once_async(
-            f"charge:{invoice.id}", args, send_payment, material=material, rejections=rejections, database=pool
+            f"charge:{invoice.id}",
+            args,
+            send_payment,
+            material=material,
+            key_lifetime_seconds=KEY_LIFETIME_SECONDS,
+            rejections=rejections,
+            database=pool,
         )
 
     while True:

@@ -6,6 +6,7 @@ Usage: support_agent.py [email] [ticket]
 import os
 import sys
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Any, NamedTuple
 
 import requests
@@ -19,6 +20,8 @@ from once import Args, Operation, Response, once
 # Both SDKs talk to the lab. In production, remove the two uses of LAB, and supply your own credentials.
 LAB = os.environ.get("RETRYSCOPE_URL", "http://127.0.0.1:4242")
 TIMEOUT_SECONDS = 5
+# In production, use a database that every worker shares, and that survives a redeploy.
+DATABASE = Path(__file__).absolute().with_name("once.db")
 
 
 class SingleRequestClient(HTTPClient):
@@ -85,15 +88,17 @@ def send_ticket(key: str, args: Args) -> Response:
 
 
 def email_customer(case: Case, text: str) -> Operation:
-    """Resend retains a key for 24 hours, so `once` may retry."""
+    """Resend retains a key for 24 hours, so `once` may retry for a little less."""
     args = {"to": case.customer_email, "text": text}
-    return once(f"acknowledge:{case.id}", args, send_email, material=["to"])
+    return once(
+        f"acknowledge:{case.id}", args, send_email, material=["to"], key_lifetime_seconds=23 * 3600, database=DATABASE
+    )
 
 
 def create_ticket(case: Case, text: str) -> Operation:
     """With a key lifetime of 0, `once` never repeats a request that may have taken effect."""
     args = {"title": f"Support case {case.id}", "text": text}
-    return once(f"ticket:{case.id}", args, send_ticket, material=["title"], key_lifetime_seconds=0)
+    return once(f"ticket:{case.id}", args, send_ticket, material=["title"], key_lifetime_seconds=0, database=DATABASE)
 
 
 TOOLS = {"email": email_customer, "ticket": create_ticket}

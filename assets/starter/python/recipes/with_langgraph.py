@@ -4,7 +4,7 @@ graph = build_graph(model.bind_tools(TOOLS), checkpointer)
 result = graph.invoke({"messages": ["Pay invoice 1042"]}, config)
 operation = result["__interrupt__"][0].value
 # A person follows "When the outcome is unknown" in ../solution/README.md, and decides:
-resolve(operation["id"], "completed", version=operation["version"])  # or "failed", to send it again
+resolve(operation["id"], "completed", version=operation["version"], database=DATABASE)  # or "failed", to send it again
 graph.invoke(Command(resume=True), config)
 """
 
@@ -20,7 +20,7 @@ from langgraph.prebuilt import ToolNode, tools_condition
 from langgraph.pregel import Pregel
 from langgraph.types import interrupt
 
-from billing import INVOICES, send_charge
+from billing import DATABASE, INVOICES, KEY_LIFETIME_SECONDS, send_charge
 from once import once
 
 
@@ -38,7 +38,14 @@ def pay_invoice(invoice_id: str, description: str) -> str:
         "amountCents": invoice.amount_cents,
         "description": description,
     }
-    operation = once(f"charge:{invoice.id}", args, send_charge, material=["customer", "amountCents"])
+    operation = once(
+        f"charge:{invoice.id}",
+        args,
+        send_charge,
+        material=["customer", "amountCents"],
+        key_lifetime_seconds=KEY_LIFETIME_SECONDS,
+        database=DATABASE,
+    )
     # Resuming runs this tool again from the top, where `once` finds the person's decision. A resume without a
     # decision makes `interrupt` return, so the loop interrupts again.
     while operation.outcome == "unknown":

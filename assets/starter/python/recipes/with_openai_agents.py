@@ -2,7 +2,7 @@
 
 from agents import Agent, Model, Runner, UserError, function_tool
 
-from billing import INVOICES, UnknownOutcomeError, send_charge
+from billing import DATABASE, INVOICES, KEY_LIFETIME_SECONDS, UnknownOutcomeError, send_charge
 from once import once
 
 
@@ -21,7 +21,14 @@ def pay_invoice(invoice_id: str, description: str) -> str:
         "amountCents": invoice.amount_cents,
         "description": description,
     }
-    operation = once(f"charge:{invoice.id}", args, send_charge, material=["customer", "amountCents"])
+    operation = once(
+        f"charge:{invoice.id}",
+        args,
+        send_charge,
+        material=["customer", "amountCents"],
+        key_lifetime_seconds=KEY_LIFETIME_SECONDS,
+        database=DATABASE,
+    )
     if operation.outcome == "unknown":
         raise UnknownOutcomeError(operation)
     return f"{operation.outcome}: {operation.response or operation.reason}"

@@ -7,12 +7,17 @@ import random
 import sys
 from contextlib import closing
 from http.client import HTTPConnection, HTTPSConnection
+from pathlib import Path
 from urllib.parse import urlsplit
 
 from once import NotSentError, Response, once
 
 API = urlsplit(os.environ.get("RETRYSCOPE_URL", "http://127.0.0.1:4242"))
 TIMEOUT_SECONDS = 2
+# A little less than the API keeps idempotency keys. Use 0 if it keeps none, or if you do not know.
+KEY_LIFETIME_SECONDS = 23 * 3600
+# In production, use a database that every worker shares, and that survives a redeploy.
+DATABASE = Path(__file__).absolute().with_name("once.db")
 # A crash exits with 1 too, so any status but 0 and 3 means that the outcome is unknown.
 EXIT_STATUSES = {"completed": 0, "unknown": 1, "failed": 3}
 WORDINGS = ["Monthly plan", "Payment for the monthly plan", "Plan renewal", "Subscription, one month"]
@@ -51,7 +56,14 @@ def main() -> int:
         return 0
     if not task_id or task_id.startswith("-") or others:
         sys.exit(__doc__)
-    operation = once(task_id, ask_model(), send, material=["customer", "amountCents"])
+    operation = once(
+        task_id,
+        ask_model(),
+        send,
+        material=["customer", "amountCents"],
+        key_lifetime_seconds=KEY_LIFETIME_SECONDS,
+        database=DATABASE,
+    )
     if operation.outcome != "completed":
         print(f"key {operation.key}: {operation.reason}")
     print(operation.outcome)

@@ -49,7 +49,8 @@ MATERIAL = ["customer", "amountCents"]
 NOT_SENT = "not sent"
 FINAL_DECLINE, FINAL_ERROR = Response(402, final=True), Response(500, final=True)
 RUNNING = Response(409, running=True)
-KEYLESS = {"key_lifetime_seconds": 0}
+WITH_KEYS, KEYLESS = {"key_lifetime_seconds": 23 * 3600}, {"key_lifetime_seconds": 0}
+NO_LIFETIME = {"key_lifetime_seconds": None}
 # Most tests make `send` raise. A handler keeps those warnings off standard error.
 logging.getLogger("once").addHandler(logging.NullHandler())
 
@@ -75,7 +76,7 @@ class WaitingTests(unittest.TestCase):
         return [pause for pause in pauses if pause]
 
     def test_a_waiting_call_backs_off_and_ends_its_wait_at_the_deadline(self):
-        for options, deadline in [({}, 10), (KEYLESS, 30)]:
+        for options, deadline in [(WITH_KEYS, 10), (KEYLESS, 30)]:
             pauses = self.pauses_after_a_crash(**options)
             self.assertAlmostEqual(0.3 + sum(pauses), deadline)
             self.assertEqual((pauses[0], max(pauses)), (0.1, 2))
@@ -88,8 +89,8 @@ class WaitingTests(unittest.TestCase):
     def test_a_call_does_not_wait_if_the_key_would_expire(self):
         self.assertEqual([self.action(1, key_lifetime=each) for each in (10, 12)], ["send", "wait"])
 
-    def test_a_call_without_a_lifetime_uses_the_shorter_of_the_stored_one_and_the_default(self):
-        for stated, used in [(100, 100), (1e9, 23 * 3600), (None, 23 * 3600)]:
+    def test_a_call_without_a_lifetime_uses_the_shorter_of_the_stored_one_and_23_hours(self):
+        for stated, used in [(100, 100), (1e9, 23 * 3600)]:
             sent, _ = decide(None, Start(Call("a", ACME, None, stated, REJECTIONS), "", "key"), 0)
             retry = Start(Call("a", ACME, None, None, REJECTIONS), "", "other key")
             self.assertEqual([decide(sent, retry, now)[1] for now in (used - 1, used)], ["send", "escalate"])
@@ -111,7 +112,7 @@ class AcknowledgementTests(unittest.TestCase):
     def test_it_covers_no_attempt_in_flight_and_no_later_result(self):
         call = Call("a", ACME, None, 1000, REJECTIONS)
         first, _ = decide(None, Start(call, "", "first"), 0)
-        failed, _ = decide(first, Resolve("a", None, "failed", ""), 30)
+        failed, _ = decide(first, Resolve("a", None, "failed", "", observe(first, 30).version), 30)
         second, _ = decide(failed, Start(call, "", "second"), 30)
         stored, _ = decide(second, Finish(call, first, Response(201), ""), 30)
         for now, needs_review in [(59, True), (60, False)]:
@@ -130,8 +131,63 @@ class DurabilityTests(unittest.TestCase):
                 super().close()
 
         with tempfile.TemporaryDirectory() as folder, mock.patch("sqlite3.connect", Connection):
-            once("a", ACME, lambda *_: Response(201), database=Path(folder, "once.db"))
+            once("a", ACME, lambda *_: Response(201), database=Path(folder, "once.db"), **WITH_KEYS)
         self.assertEqual(settings, [1, 1])
+
+
+class FileTests(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.addCleanup(os.umask, os.umask(0o022))
+        self.path = Path(folder.name, "once.db")
+
+    def charge(self, **options):
+        return once("a", ACME, lambda *_: Response(201), database=self.path, **options)
+
+    def test_every_function_requires_a_database_and_names_the_earlier_default(self):
+        send = mock.Mock()
+        functions = [
+            lambda **options: once("a", ACME, send, **WITH_KEYS, **options),
+            lambda **options: asyncio.run(once_async("a", ACME, send, **WITH_KEYS, **options)),
+            lambda **options: resolve("a", "failed", **options),
+            lambda **options: get("a", **options),
+            unresolved,
+        ]
+        earlier_default = Path(sys.modules["once"].__file__).absolute().with_name("once.db")
+        for function, options in itertools.product(functions, [{}, {"database": None}, {"database": ""}]):
+            with self.assertRaisesRegex(TypeError, "requires `database`") as caught:
+                function(**options)
+            self.assertIn(str(earlier_default), str(caught.exception))
+        send.assert_not_called()
+
+    def test_a_call_without_a_lifetime_creates_no_file(self):
+        self.assertRaisesRegex(TypeError, "Pass 0", self.charge)
+        self.assertEqual(list(self.path.parent.iterdir()), [])
+
+    @unittest.skipIf(os.name == "nt", "Windows has no modes")
+    def test_only_the_owner_can_read_a_new_file_or_its_journal(self):
+        modes = {}
+
+        def decide_and_look(*arguments):
+            modes.update({each.name: each.stat().st_mode & 0o777 for each in self.path.parent.iterdir()})
+            return decide(*arguments)
+
+        with mock.patch("once.decide", decide_and_look):
+            self.charge(**WITH_KEYS)
+        self.assertEqual(modes, {"once.db": 0o600, "once.db-journal": 0o600})
+
+    @unittest.skipIf(os.name == "nt", "Windows has no modes")
+    def test_an_existing_file_keeps_its_mode_even_if_it_is_empty(self):
+        self.path.touch()
+        self.path.chmod(0o660)
+        self.charge(**WITH_KEYS)
+        self.assertEqual(self.path.stat().st_mode & 0o777, 0o660)
+
+    def test_a_file_system_without_modes_is_a_warning(self):
+        with mock.patch.object(Path, "chmod", side_effect=PermissionError()), self.assertLogs("once") as logs:
+            self.assertEqual(self.charge(**WITH_KEYS).outcome, "completed")
+        self.assertIn("cannot change its mode", logs.output[0])
 
 
 class SqliteTests(unittest.TestCase):
@@ -151,10 +207,13 @@ class SqliteTests(unittest.TestCase):
         return Path(folder.name, "once.db")
 
     def once(self, id, send, args=ACME, function=once, **options):
-        return function(f"{self.prefix}{id}", args, send, **{"database": self.database, **options})
+        return function(f"{self.prefix}{id}", args, send, **{"database": self.database, **WITH_KEYS, **options})
 
     def resolve(self, id, *decision, **options):
         return resolve(f"{self.prefix}{id}", *decision, database=self.database, **options)
+
+    def fail_as_listed(self, id, *note):
+        return self.resolve(id, "failed", *note, version=self.get(id).version)
 
     def get(self, id):
         return get(f"{self.prefix}{id}", database=self.database)
@@ -181,6 +240,10 @@ class SqliteTests(unittest.TestCase):
         with closing(sqlite3.connect(self.database)) as db, db:
             return db.execute(statement, [*values, f"{self.prefix}{id}"]).fetchall()
 
+    def change_record(self, id, **fields):
+        [(record,)] = self.sql("SELECT record FROM operations WHERE id = ?", id)
+        self.sql("UPDATE operations SET record = ? WHERE id = ?", id, json.dumps(json.loads(record) | fields))
+
     def crash(self, id="a", **options):
         self.assertRaises(SystemExit, self.once, id, lambda *_: sys.exit(), **options)
 
@@ -203,11 +266,43 @@ class SqliteTests(unittest.TestCase):
 
     def test_the_record_remembers_that_the_service_has_no_keys(self):
         self.call(None, **KEYLESS)
-        self.assertEqual((self.call(201).outcome, len(self.sent)), ("unknown", 1))
+        self.assertEqual((self.call(201, **NO_LIFETIME).outcome, len(self.sent)), ("unknown", 1))
         # The next key goes to the same service.
-        self.resolve("a", "failed")
-        self.assertEqual((self.call(None, 201).outcome, len(self.sent)), ("unknown", 2))
+        self.fail_as_listed("a")
+        self.assertEqual((self.call(None, 201, **NO_LIFETIME).outcome, len(self.sent)), ("unknown", 2))
         self.assertEqual(self.call(201, key_lifetime_seconds=1000).outcome, "completed")
+
+    def test_a_retry_job_may_rely_on_the_stored_lifetime(self):
+        self.call(None)
+        self.assertEqual((self.call(None, 201, **NO_LIFETIME).outcome, self.keys()), ("completed", 1))
+
+    def test_a_new_operation_needs_a_lifetime(self):
+        self.call(201, id="creates the database")
+        message = "needs `key_lifetime_seconds`.*Pass 0 if it keeps no keys, or if you do not know"
+        send = mock.AsyncMock()
+        self.assertRaisesRegex(TypeError, message, self.call, 201, **NO_LIFETIME)
+        self.assertRaisesRegex(TypeError, message, asyncio.run, self.once("a", send, ACME, once_async, **NO_LIFETIME))
+        self.assertEqual((len(self.sent), send.call_count, self.get("a")), (1, 0, None))
+
+    def test_if_neither_a_call_nor_its_record_has_a_lifetime_nothing_is_sent_or_changed(self):
+        for status, outcome in [(201, "completed"), (None, "unknown"), (402, None), (NOT_SENT, None)]:
+            self.call(status, id=status)
+            self.change_record(status, key_lifetimes={})
+            before = self.get(status)
+            self.sent.clear()
+
+            if outcome:
+                self.assertEqual(self.call(201, id=status, **NO_LIFETIME).outcome, outcome)
+            else:
+                self.assertRaisesRegex(TypeError, "Pass 0", self.call, 201, id=status, **NO_LIFETIME)
+            self.assertEqual((self.get(status), self.sent), (before, []))
+
+    def test_failed_requires_a_version_but_completed_does_not(self):
+        listed = self.call(None)
+        for options in ({}, {"version": None}, {"key": listed.key}):
+            self.assertRaisesRegex(TypeError, "requires `version`", self.resolve, "a", "failed", **options)
+        self.assertEqual(self.get("a"), listed)
+        self.assertEqual(self.resolve("a", "completed").outcome, "completed")
 
     def test_the_result_has_the_response_or_the_reason(self):
         self.assertEqual(self.call(None).reason, "no response: TimeoutError")
@@ -276,13 +371,15 @@ class SqliteTests(unittest.TestCase):
                 self.assertEqual((first.outcome, second.outcome, self.sent), (outcome, outcome, []))
                 self.assertEqual((first.replayed, second.replayed), (False, outcome != "unknown"))
 
-    def overlap(self, pool, status, decision=None, **options):
+    def overlap(self, pool, status, is_failed_meanwhile=False, **options):
         """Makes two calls. The first gets `status` when the second has begun to wait."""
         is_waiting, second = threading.Event(), []
 
         def send(*_):
-            if decision:
-                self.resolve(status, decision)
+            if is_failed_meanwhile:
+                # A release up to 0.1.13 stores this for a "failed" without a version.
+                self.change_record(status, outcome="failed")
+                self.sql("UPDATE operations SET outcome = 'failed' WHERE id = ?", status)
             with mock.patch("once.time.sleep", lambda seconds: seconds and is_waiting.set()):
                 second.append(pool.submit(self.call, 201, id=status, **options))
                 self.assertTrue(is_waiting.wait(20))
@@ -352,8 +449,8 @@ class SqliteTests(unittest.TestCase):
         self.resolve("a", "failed", version=old.version)
         new = self.call(None)
         for outcome in ("failed", "completed"):
-            self.assertRaisesRegex(ConflictError, new.key, self.resolve, "a", outcome, key=old.key)
-            self.assertRaisesRegex(ConflictError, new.key, self.resolve, "a", outcome, version=old.version)
+            for seen in ({"key": old.key, "version": new.version}, {"version": old.version}):
+                self.assertRaisesRegex(ConflictError, new.key, self.resolve, "a", outcome, **seen)
         self.assertEqual(self.unresolved(), [new])
 
     def test_failed_is_refused_after_a_newer_attempt_but_completed_is_not(self):
@@ -372,12 +469,12 @@ class SqliteTests(unittest.TestCase):
             self.resolve("a", "failed", version=self.unresolved()[0].version)
         self.assertEqual(self.call(201).outcome, "completed")
 
-    def test_failed_without_a_version_waits_for_the_attempt_in_flight(self):
+    def test_after_an_earlier_releases_failed_a_call_waits_for_the_attempt_in_flight(self):
         # The late result decides whether the second call sends nothing, the same key, or a new one.
         for status, requests, is_same_key in [(201, 0, True), (504, 1, True), (402, 1, False)]:
             self.sent.clear()
             with self.subTest(status), ThreadPoolExecutor() as pool:
-                first, second = self.overlap(pool, status, "failed")
+                first, second = self.overlap(pool, status, is_failed_meanwhile=True)
                 self.assertEqual((second.outcome, len(self.sent)), ("completed", requests))
                 self.assertEqual((first.key == second.key, second.other_keys), (is_same_key, []))
 
@@ -391,7 +488,7 @@ class SqliteTests(unittest.TestCase):
 
         def send(*_):
             with after_30_seconds():
-                self.resolve(id, "failed")
+                self.fail_as_listed(id)
                 if later_statuses:
                     self.call(*later_statuses, id=id, **options)
             return Response(status)
@@ -479,13 +576,13 @@ class SqliteTests(unittest.TestCase):
     @mock.patch("once.HISTORY_MAX", 3)
     def test_the_history_is_limited_and_new_keys_displace_no_decision(self):
         first = self.call(None)
-        self.resolve("a", "failed")
+        self.fail_as_listed("a")
         declined = [self.call(FINAL_DECLINE) for _ in range(5)]
         self.assertEqual(declined[-1].keys, [each.key for each in declined[2:]])
         self.assertEqual([each["key"] for each in declined[-1].decisions], [first.key])
         self.assertEqual(len(declined[-1].final_results), len(declined[-2].final_results))
         notes = ["one", "two", "three"]
-        last = [self.resolve("a", "failed", note) for note in notes][-1]
+        last = [self.fail_as_listed("a", note) for note in notes][-1]
         self.assertEqual([each["note"] for each in last.decisions], notes)
 
     def test_two_keys_are_listed_until_a_person_has_seen_both(self):
@@ -518,7 +615,8 @@ class SqliteTests(unittest.TestCase):
 
     def test_a_number_and_its_text_are_one_id(self):
         number = uuid.uuid4().int
-        keys = [once(id, ACME, lambda *_: Response(201), database=self.database).key for id in (number, str(number))]
+        options = {"database": self.database, **WITH_KEYS}
+        keys = [once(id, ACME, lambda *_: Response(201), **options).key for id in (number, str(number))]
         self.assertEqual(keys[0], keys[1])
 
     def test_misuse_sends_nothing(self):
@@ -621,11 +719,11 @@ class SqliteTests(unittest.TestCase):
         first, second = self.call(None, id=1), self.call(None, id=2)
         self.assertEqual(self.unresolved(), [first, second])
         self.resolve(1, "completed", "found ch_1")
-        self.resolve(2, "failed")
+        self.fail_as_listed(2)
         self.assertEqual(self.unresolved(), [])
         self.assertEqual((self.call(201, id=1).reason, len(self.sent)), ("found ch_1", 2))
         self.assertEqual((self.call(201, id=2).outcome, self.keys()), ("completed", 3))
-        self.assertRaises(ConflictError, self.resolve, 1, "failed")
+        self.assertRaises(ConflictError, self.fail_as_listed, 1)
         self.assertRaises(ConflictError, self.resolve, 3, "completed")
         self.assertRaises(ValueError, self.resolve, 1, "done")
 
@@ -685,7 +783,7 @@ class SqliteTests(unittest.TestCase):
                 with self.assertLogs("once") as logs:
                     self.assertEqual((unresolved(database=path), get("a", database=path)), ([], None))
                 self.assertEqual(["missing.db" in each for each in logs.output], [True, True])
-                self.assertRaisesRegex(ConflictError, "missing.db", resolve, "a", "failed", database=path)
+                self.assertRaisesRegex(ConflictError, "missing.db", resolve, "a", "completed", database=path)
                 self.assertEqual([each.read_bytes() for each in Path(folder).iterdir()], contents)
                 path.touch()
 
@@ -780,10 +878,10 @@ class MemoryTests(unittest.TestCase):
     def test_threads_and_async_calls_share_the_database(self):
         id, send = str(uuid.uuid4()), mock.Mock(return_value=Response(201))
         with ThreadPoolExecutor(8) as pool:
-            keys = set(pool.map(lambda _: once(id, ACME, send, database=":memory:").key, range(32)))
+            keys = set(pool.map(lambda _: once(id, ACME, send, database=":memory:", **WITH_KEYS).key, range(32)))
         replay = asyncio.run(once_async(id, ACME, mock.AsyncMock(), database=Path(":memory:")))
         self.assertEqual((keys, replay.replayed, send.call_count), ({replay.key}, True, 1))
-        self.assertRaises(ConflictError, resolve, id, "failed", database=":memory:")
+        self.assertRaises(ConflictError, resolve, id, "failed", version=replay.version, database=":memory:")
         self.assertEqual((get(id, database=":memory:").outcome, unresolved(database=":memory:")), ("completed", []))
 
 

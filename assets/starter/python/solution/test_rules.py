@@ -11,7 +11,7 @@ from __future__ import annotations
 import copy
 import unittest
 from collections import deque
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import cache
 from typing import NamedTuple
 
@@ -72,13 +72,18 @@ class World(NamedTuple):
     keys_have_expired: bool = False
 
 
+@dataclass
 class Search:
-    def __init__(self, has_keys, stores_errors=False, passes_version=True, lands_late=False, keys_expire=False):
-        """With `lands_late`, a request may take effect after 30 s, as long as its `send` has not returned."""
-        self.call = Call("a", {}, None, KEY_LIFETIME_SECONDS if has_keys else 0, [402])
-        self.has_keys, self.passes_version, self.lands_late = has_keys, passes_version, lands_late
-        self.stores_errors = stores_errors
-        self.keys_expire = has_keys and keys_expire
+    has_keys: bool
+    stores_errors: bool = False
+    keys_expire: bool = False
+    lands_late: bool = False  # A request may take effect after 30 s, as long as its `send` has not returned.
+    passes_version: bool = True
+    accepts_any_failed: bool = False  # The person uses a release up to 0.1.13, and passes no version.
+    omits_lifetime: bool = False  # Any call may state no lifetime, and a record may lack one, as up to 0.1.3.
+
+    def __post_init__(self):
+        self.call = Call("a", {}, None, KEY_LIFETIME_SECONDS if self.has_keys else 0, [402])
         self.records, self.indexes = [None], {}
         self.apply = cache(self.apply)
         self.age = cache(self.age)
@@ -106,9 +111,10 @@ class Search:
 
     def apply(self, record, kind, *details):
         """Returns the next record and the action. The time is always 0, because `age` moves the record instead."""
-        if kind == "start":
+        if kind in ("start", "start without a lifetime"):
+            call = self.call if kind == "start" else self.call._replace(key_lifetime_seconds=None)
             # A call that is 10 s old waits least, and waiting changes nothing.
-            event = Start(self.call, "", *details, -10)
+            event = Start(call, "", *details, -10)
         elif kind == "finish":
             event = Finish(self.call, self.records[details[0]], RESULTS[details[1]], "")
         else:
@@ -117,6 +123,9 @@ class Search:
         try:
             operation, action = decide(self.records[record], event, 0)
         except ConflictError:
+            return record, "refuse"
+        except TypeError:
+            assert kind == "start without a lifetime", "a call with a lifetime is refused"
             return record, "refuse"
         assert self.records[record] == before, "the rules changed their argument"
         return self.index(operation), action
@@ -142,20 +151,18 @@ class Search:
         old = tuple(sorted(each._replace(is_recent=False) for each in world.requests if each.sent))
         if any(each.is_recent for each in world.requests):
             yield "30 s pass", world._replace(requests=old, record=self.age(world.record))
-        elif self.keys_expire and world.attempts and not world.keys_have_expired:
+        elif self.has_keys and self.keys_expire and world.attempts and not world.keys_have_expired:
             record = self.age(world.record, opened_at=-KEY_LIFETIME_SECONDS)
             yield "the keys expire", world._replace(record=record, stored_results=frozenset(), keys_have_expired=True)
 
     def workers(self, world):
         if world.attempts < ATTEMPTS and sum(1 for each in world.requests if each.sent) < WORKERS:
-            record, action = self.apply(world.record, "start", f"key {world.attempts}")
-            if action == "send":
-                key = self.records[record].key
-                others = {each.key for each in world.requests if each.is_recent} - {key}
-                others -= {each for each, result in world.stored_results if result != "success"}
-                assert not others, "two keys are in flight"
-                after = add_request(world, Request(key, record))
-                yield f"{key} is sent", after._replace(record=record, attempts=world.attempts + 1)
+            yield from self.start(world, "start")
+            if self.omits_lifetime:
+                yield from self.start(world, "start without a lifetime")
+        if self.omits_lifetime and world.record:
+            record = self.index(replace(self.records[world.record], key_lifetimes={}))
+            yield "the record loses its lifetime", world._replace(record=record)
 
         for index, request in enumerate(world.requests):
             rest = world._replace(requests=world.requests[:index] + world.requests[index + 1 :])
@@ -163,6 +170,18 @@ class Search:
                 yield from self.land(rest, request)
             if request.sent:
                 yield from self.end(rest, request)
+
+    def start(self, world, kind):
+        record, action = self.apply(world.record, kind, f"key {world.attempts}")
+        if action != "send":
+            return
+        key = self.records[record].key
+        others = {each.key for each in world.requests if each.is_recent} - {key}
+        others -= {each for each, result in world.stored_results if result != "success"}
+        assert not others, "two keys are in flight"
+        after = add_request(world, Request(key, record))
+        step = f"{key} is sent" if kind == "start" else f"{key} is sent without a lifetime"
+        yield step, after._replace(record=record, attempts=world.attempts + 1)
 
     def land(self, world, request):
         """The service handles a request, which `world` no longer holds."""
@@ -203,10 +222,23 @@ class Search:
         elif person and not person.finding:
             finding = "completed" if world.ledger else "failed"
             yield "the person looks", world._replace(person=person._replace(finding=finding))
+        elif person and person.finding == "failed" and self.accepts_any_failed:
+            record = self.fail_without_version(world.record, person.key)
+            yield "the person decides failed", world._replace(record=record, person=None)
         elif person:
             decision = (person.key, person.finding, "", person.version or None)
             record, _ = self.apply(world.record, "resolve", *decision)
             yield f"the person decides {person.finding}", world._replace(record=record, person=None)
+
+    def fail_without_version(self, record, key):
+        """What a release up to 0.1.13 stores. An attempt in flight stays pending."""
+        stored = self.records[record]
+        if stored.key != key or stored.outcome != "unknown":
+            return record
+        pending = [each for each in stored.pending if each["started_at"] > -IN_FLIGHT_SECONDS]
+        effects = {each: count for each, count in stored.possible_effects.items() if each != key}
+        failed = replace(stored, pending=pending, possible_effects=effects, revision=stored.revision + 1)
+        return self.index(failed.enter("failed", ""))
 
     def finishes(self, record, has_effect):
         """Whether, after every worker has crashed, a person and one healthy call complete the operation."""
@@ -256,9 +288,17 @@ class RuleTests(unittest.TestCase):
     def test_a_request_that_lands_after_the_person_looked_is_not_hidden(self):
         self.explore(check_no_effect_is_hidden, lands_late=True)
 
-    def test_without_a_version_no_new_key_is_sent_while_an_attempt_is_in_flight(self):
-        # `Search.workers` checks this in every search. The largest one is not repeated.
-        self.explore(lambda *_: None, SERVICES[:2], passes_version=False)
+    # The largest search is not repeated below.
+
+    def test_without_a_lifetime_no_call_makes_a_duplicate(self):
+        self.explore(check_at_most_one_effect, SERVICES[:2], keys_expire=True, omits_lifetime=True)
+
+    def test_without_a_version_no_decision_makes_a_duplicate(self):
+        self.explore(check_at_most_one_effect, SERVICES[:2], passes_version=False)
+
+    def test_with_an_earlier_releases_failed_no_new_key_is_sent_while_an_attempt_is_in_flight(self):
+        # `Search.start` checks this in every search.
+        self.explore(lambda *_: None, SERVICES[:2], passes_version=False, accepts_any_failed=True)
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@
 //   const result = await graph.invoke({ messages: ["Pay invoice 1042"] }, config);
 //   const operation = result.__interrupt__[0].value;
 //   // A person follows "When the outcome is unknown" in ../solution/README.md, and decides:
-//   resolve(operation.id, "completed", "", { version: operation.version });  // or "failed", to send it again
+//   resolve(operation.id, "completed", "", { version: operation.version, database: DATABASE });  // or "failed"
 //   await graph.invoke(new Command({ resume: true }), config);
 
 import type { BaseMessage } from "@langchain/core/messages";
@@ -13,7 +13,7 @@ import { tool } from "@langchain/core/tools";
 import { type BaseCheckpointSaver, interrupt, MessagesAnnotation, START, StateGraph } from "@langchain/langgraph";
 import { ToolNode, toolsCondition } from "@langchain/langgraph/prebuilt";
 import { z } from "zod";
-import { INVOICES, sendCharge } from "./billing.ts";
+import { DATABASE, INVOICES, KEY_LIFETIME_MS, sendCharge } from "./billing.ts";
 import { once } from "./once.ts";
 
 const payInvoice = tool(
@@ -23,7 +23,11 @@ const payInvoice = tool(
     const invoice = INVOICES.get(invoiceId);
     if (!invoice) return `There is no invoice ${invoiceId}.`;
     const args = { invoice: invoice.id, customer: invoice.customer, amountCents: invoice.amountCents, description };
-    const operation = await once(`charge:${invoice.id}`, args, sendCharge, { material: ["customer", "amountCents"] });
+    const operation = await once(`charge:${invoice.id}`, args, sendCharge, {
+      material: ["customer", "amountCents"],
+      keyLifetimeMs: KEY_LIFETIME_MS,
+      database: DATABASE,
+    });
     // Resuming runs this tool again from the top, where `once` finds the person's decision. A resume without a
     // decision makes `interrupt` return, so the loop interrupts again.
     while (operation.outcome === "unknown") interrupt(operation);

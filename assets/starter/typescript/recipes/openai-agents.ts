@@ -2,7 +2,7 @@
 
 import { Agent, type Model, run, tool, ToolCallError } from "@openai/agents";
 import { z } from "zod";
-import { INVOICES, sendCharge, UnknownOutcomeError } from "./billing.ts";
+import { DATABASE, INVOICES, KEY_LIFETIME_MS, sendCharge, UnknownOutcomeError } from "./billing.ts";
 import { once } from "./once.ts";
 
 const payInvoice = tool({
@@ -17,7 +17,11 @@ const payInvoice = tool({
     const invoice = INVOICES.get(invoiceId);
     if (!invoice) return `There is no invoice ${invoiceId}.`;
     const args = { invoice: invoice.id, customer: invoice.customer, amountCents: invoice.amountCents, description };
-    const operation = await once(`charge:${invoice.id}`, args, sendCharge, { material: ["customer", "amountCents"] });
+    const operation = await once(`charge:${invoice.id}`, args, sendCharge, {
+      material: ["customer", "amountCents"],
+      keyLifetimeMs: KEY_LIFETIME_MS,
+      database: DATABASE,
+    });
     if (operation.outcome === "unknown") throw new UnknownOutcomeError(operation);
     return `${operation.outcome}: ${JSON.stringify(operation.response ?? operation.reason)}`;
   },

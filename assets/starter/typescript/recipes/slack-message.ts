@@ -1,5 +1,6 @@
 // `once` with an API that reports errors inside a 200 response, as Slack does. Usage: node slack-message.ts CASE_ID
 
+import { join } from "node:path";
 import { WebAPIHTTPError, WebAPIPlatformError, WebAPIRateLimitedError, WebClient } from "@slack/web-api";
 import { once, type Reply } from "./once.ts";
 
@@ -10,6 +11,8 @@ const slack = new WebClient("xoxb-test", {
   retryConfig: { retries: 0 },
   rejectRateLimitedCalls: true,
 });
+// In production, use a database that every worker shares, and that survives a redeploy.
+const DATABASE = join(import.meta.dirname, "once.db");
 
 // Only these errors prove that nothing was posted. Slack says that `internal_error` and `fatal_error` may follow a
 // partial success, so every error that is not listed becomes a 500, which leaves the outcome unknown.
@@ -40,7 +43,11 @@ async function sendMessage(key: string, { channel, text }: { channel: string; te
 const [caseId, ...others] = process.argv.slice(2);
 if (caseId && !caseId.startsWith("-") && !others.length) {
   const message = { channel: "#support", text: `Case ${caseId} needs attention.` };
-  const operation = await once(`notify:${caseId}`, message, sendMessage, { material: ["channel"], keyLifetimeMs: 0 });
+  const operation = await once(`notify:${caseId}`, message, sendMessage, {
+    material: ["channel"],
+    keyLifetimeMs: 0,
+    database: DATABASE,
+  });
   console.log(`${operation.id}, reference ${operation.key}: ${JSON.stringify(operation.response ?? operation.reason)}`);
   console.log(operation.outcome);
   process.exitCode = operation.outcome === "completed" ? 0 : 1;

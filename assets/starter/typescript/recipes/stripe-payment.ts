@@ -6,6 +6,7 @@ import { Client, Pool } from "pg";
 import Stripe from "stripe";
 import { ConflictError, NotSentError, once, REJECTIONS, type Reply, type Result } from "./once.ts";
 
+const KEY_LIFETIME_MS = 23 * 3_600_000; // Stripe keeps a key for at least 24 hours.
 const MATERIAL = ["customer", "amountCents", "currency"] as const;
 
 // In production, remove `host`, `port`, `protocol` and the default key, which are for the lab.
@@ -118,6 +119,7 @@ export async function chargeInvoice(invoice: Invoice, pool: Pool): Promise<Resul
   const pay = (material: readonly (keyof Invoice)[]) =>
     once(`charge:${id}`, { id, customer, paymentMethod, amountCents, currency }, sendPayment, {
       material,
+      keyLifetimeMs: KEY_LIFETIME_MS,
       rejections: [...REJECTIONS, 429], // A 429 proves no effect, because `sendPayment` makes one write.
       database: pool,
     });

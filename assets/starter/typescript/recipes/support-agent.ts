@@ -2,6 +2,7 @@
 //
 // Usage: node support-agent.ts [email] [ticket]
 
+import { join } from "node:path";
 import { Octokit, RequestError } from "octokit";
 import { Resend } from "resend";
 import { once, type Reply, type Result } from "./once.ts";
@@ -9,6 +10,8 @@ import { once, type Reply, type Result } from "./once.ts";
 // Both SDKs talk to the lab. In production, remove the two uses of LAB, and supply your own credentials.
 const LAB = process.env.RETRYSCOPE_URL ?? "http://127.0.0.1:4242";
 const TIMEOUT_MS = 5000;
+// In production, use a database that every worker shares, and that survives a redeploy.
+const DATABASE = join(import.meta.dirname, "once.db");
 
 // Resend's SDK does not retry.
 const resend = new Resend("re_test", { baseUrl: LAB });
@@ -48,15 +51,20 @@ async function sendTicket(key: string, { title, text }: { title: string; text: s
   }
 }
 
-/** Resend retains a key for 24 hours, so `once` may retry. */
+/** Resend retains a key for 24 hours, so `once` may retry for a little less. */
 function emailCustomer({ id, customerEmail }: Case, text: string): Promise<Result> {
-  return once(`acknowledge:${id}`, { to: customerEmail, text }, sendEmail, { material: ["to"] });
+  const args = { to: customerEmail, text };
+  return once(`acknowledge:${id}`, args, sendEmail, {
+    material: ["to"],
+    keyLifetimeMs: 23 * 3_600_000,
+    database: DATABASE,
+  });
 }
 
 /** With a key lifetime of 0, `once` never repeats a request that may have taken effect. */
 function createTicket({ id }: Case, text: string): Promise<Result> {
   const args = { title: `Support case ${id}`, text };
-  return once(`ticket:${id}`, args, sendTicket, { material: ["title"], keyLifetimeMs: 0 });
+  return once(`ticket:${id}`, args, sendTicket, { material: ["title"], keyLifetimeMs: 0, database: DATABASE });
 }
 
 const TOOLS = { email: emailCustomer, ticket: createTicket };

@@ -1,10 +1,15 @@
 // An agent that charges once, or reports that it does not know. Usage: node agent.ts TASK_ID
 
 import { randomInt } from "node:crypto";
+import { join } from "node:path";
 import { NotSentError, once, type Reply } from "./once.ts";
 
 const API = (process.env.RETRYSCOPE_URL ?? "http://127.0.0.1:4242").replace(/\/$/, "");
 const TIMEOUT_MS = 2000;
+// A little less than the API keeps idempotency keys. Use 0 if it keeps none, or if you do not know.
+const KEY_LIFETIME_MS = 23 * 3_600_000;
+// In production, use a database that every worker shares, and that survives a redeploy.
+const DATABASE = join(import.meta.dirname, "once.db");
 // A crash exits with 1 too, so any status but 0 and 3 means that the outcome is unknown.
 const EXIT_STATUSES = { completed: 0, unknown: 1, failed: 3 };
 const USAGE = "Usage: node agent.ts TASK_ID";
@@ -44,7 +49,11 @@ if (taskId === "-h" || taskId === "--help") {
   console.error(USAGE);
   process.exitCode = 1;
 } else {
-  const operation = await once(taskId, await askModel(), send, { material: ["customer", "amountCents"] });
+  const operation = await once(taskId, await askModel(), send, {
+    material: ["customer", "amountCents"],
+    keyLifetimeMs: KEY_LIFETIME_MS,
+    database: DATABASE,
+  });
   if (operation.outcome !== "completed") console.log(`key ${operation.key}: ${operation.reason}`);
   console.log(operation.outcome);
   process.exitCode = EXIT_STATUSES[operation.outcome];

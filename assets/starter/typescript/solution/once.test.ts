@@ -6,11 +6,11 @@
 import assert from "node:assert/strict";
 import { randomInt, randomUUID } from "node:crypto";
 import events from "node:events";
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import fs, { chmodSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { mock, test } from "node:test";
+import { mock, test, type TestContext } from "node:test";
 import timers from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import type { Operation, Options, Pool, Reply } from "./once.ts";
@@ -19,7 +19,9 @@ import { ConflictError, decide, get, NotSentError, observe, once, REJECTIONS, re
 type Args = Record<string, unknown>;
 const POSTGRES = process.env.ONCE_TEST_DATABASE;
 const ACME: Args = { customer: "acme", amountCents: 4900, description: "first" };
+const WITH_KEYS = { keyLifetimeMs: 23 * 3_600_000 };
 const KEYLESS = { keyLifetimeMs: 0 };
+const NO_LIFETIME = { keyLifetimeMs: undefined };
 const NOT_SENT = -1;
 const FINAL_DECLINE = { status: 402, final: true };
 const FINAL_ERROR = { status: 500, final: true };
@@ -43,10 +45,9 @@ await test("a call does not wait if the key would expire", () => {
   assert.deepEqual([10_000, 12_000].map((keyLifetimeMs) => secondAction(1000, { keyLifetimeMs })), ["send", "wait"]);
 });
 
-await test("a call without a lifetime uses the shorter of the stored one and the default", () => {
+await test("a call without a lifetime uses the shorter of the stored one and 23 hours", () => {
   const retry = { kind: "start", call: { id: "a", args: ACME, rejections: REJECTIONS }, newKey: "key" } as const;
-  const defaultMs = 23 * 3_600_000;
-  for (const [keyLifetimeMs, usedMs] of [[1e5, 1e5], [Infinity, defaultMs], [undefined, defaultMs]] as const) {
+  for (const [keyLifetimeMs, usedMs] of [[1e5, 1e5], [Infinity, 23 * 3_600_000]] as const) {
     const { operation } = decide(undefined, { ...retry, call: { ...retry.call, keyLifetimeMs } }, 0);
     assert.deepEqual([usedMs - 1, usedMs].map((ms) => decide(operation, retry, ms).action), ["send", "escalate"]);
   }
@@ -72,7 +73,8 @@ await test("an acknowledgement covers no attempt in flight and no later result",
   const success = { kind: "finish", call, response: { status: 201 }, reason: "" } as const;
   const decision = { kind: "resolve", id: "a", note: "" } as const;
   const first = decide(undefined, { kind: "start", call, newKey: "first" }, 0).operation;
-  const failed = decide(first, { ...decision, outcome: "failed" }, 30_000).operation;
+  const listedVersion = observe(first, 30_000).version;
+  const failed = decide(first, { ...decision, outcome: "failed", version: listedVersion }, 30_000).operation;
   const second = decide(failed, { kind: "start", call, newKey: "second" }, 30_000).operation;
   let stored = decide(second, { ...success, sent: first }, 30_000).operation;
   for (const [nowMs, needsReview] of [[59_000, true], [60_000, false]] as const) {
@@ -90,7 +92,7 @@ await test("the history is limited, and new keys displace no decision", () => {
     return decide(sent, { kind: "finish", call, sent, response: FINAL_DECLINE, reason: "" }, 0).operation;
   };
   const fail = (before: Operation, note: string) =>
-    decide(before, { kind: "resolve", id: "a", outcome: "failed", note }, 0).operation;
+    decide(before, { kind: "resolve", id: "a", outcome: "failed", note, version: before.version }, 0).operation;
 
   const names = Array.from({ length: 2 * HISTORY_MAX }, (_, number) => `number ${number}`);
   const declined = names.reduce(decline, fail(decline(undefined, "first"), ""));
@@ -144,15 +146,17 @@ async function testEach(name: string, body: () => Promise<void>): Promise<void> 
 }
 
 type Send = (key: string, args: Args) => Reply | Promise<Reply>;
-const run = (id: string | number, send: Send, { args = ACME, ...options }: Options<Args> & { args?: Args } = {}) =>
-  once(prefix + id, args, send, { database, ...options });
+type RunOptions = Partial<Options<Args>> & { args?: Args };
+const run = (id: string | number, send: Send, { args = ACME, ...options }: RunOptions = {}) =>
+  once(prefix + id, args, send, { database, ...WITH_KEYS, ...options });
 const settle = async (id: string | number, outcome: "completed" | "failed", note = "", seen?: Partial<Operation>) =>
   resolve(prefix + id, outcome, note, { database, key: seen?.key, version: seen?.version });
 const read = async (id: string | number) => get(prefix + id, { database });
+const failAsListed = async (id: string | number) => settle(id, "failed", "", await read(id));
 const listed = async () => (await unresolved({ database })).filter(({ id }) => id.startsWith(prefix));
 
 /** Calls `once` with one attempt per status or Reply. 0 is a timeout. */
-function call(statuses: (number | Reply)[], options: Options<Args> & { id?: string | number; args?: Args } = {}) {
+function call(statuses: (number | Reply)[], options: RunOptions & { id?: string | number } = {}) {
   const remaining = [...statuses];
   const send = (key: string, args: Args) => {
     sent.push([key, args]);
@@ -203,10 +207,14 @@ const age = (id: string | number, ms: number) =>
   }));
 
 /** Makes two calls. The first gets `status` when the second has begun to wait. */
-async function overlap(status: number, options: object, decision?: "failed") {
+async function overlap(status: number, options: object, { isFailedMeanwhile = false } = {}) {
   let waiting: ReturnType<typeof call> | undefined;
   const send = async () => {
-    if (decision) await settle(status, decision);
+    if (isFailedMeanwhile) {
+      // A release up to 0.1.13 stores this for a "failed" without a version.
+      await changeRecord(status, () => ({ outcome: "failed" }));
+      await sql("UPDATE operations SET outcome = 'failed' WHERE id = $1", status);
+    }
     return new Promise<Reply>((respond) => {
       onPause = () => respond({ status });
       waiting = call([201], { id: status, ...options });
@@ -219,7 +227,7 @@ async function overlap(status: number, options: object, decision?: "failed") {
 function stall(id: string | number, status: number, laterStatuses: number[] = [], args = ACME) {
   const send = async () => {
     await age(id, 30_000);
-    await settle(id, "failed");
+    await failAsListed(id);
     if (laterStatuses.length) await call(laterStatuses, { id, args });
     return { status };
   };
@@ -228,11 +236,50 @@ function stall(id: string | number, status: number, laterStatuses: number[] = []
 
 await testEach("the record remembers that the service has no keys", async () => {
   await call([0], KEYLESS);
-  assert.deepEqual([await outcomeOf([201]), sent.length], ["unknown", 1]);
+  assert.deepEqual([await outcomeOf([201], NO_LIFETIME), sent.length], ["unknown", 1]);
   // The next key goes to the same service.
-  await settle("a", "failed");
-  assert.deepEqual([await outcomeOf([0, 201]), sent.length], ["unknown", 2]);
+  await failAsListed("a");
+  assert.deepEqual([await outcomeOf([0, 201], NO_LIFETIME), sent.length], ["unknown", 2]);
   assert.equal(await outcomeOf([201], { keyLifetimeMs: 1e6 }), "completed");
+});
+
+await testEach("a retry job may rely on the stored lifetime", async () => {
+  await call([0]);
+  assert.deepEqual([await outcomeOf([0, 201], NO_LIFETIME), keys()], ["completed", 1]);
+});
+
+await testEach("a new operation needs a lifetime", async () => {
+  await call([201], { id: "creates the database" });
+  for (const options of [NO_LIFETIME, { keyLifetimeMs: null as never }]) {
+    const message = /needs `keyLifetimeMs`.*Pass 0 if it keeps no keys, or if you do not know/;
+    await assert.rejects(call([201], options), { name: "TypeError", message });
+  }
+  assert.deepEqual([sent.length, await read("a")], [1, undefined]);
+});
+
+await testEach("if neither a call nor its record has a lifetime, nothing is sent or changed", async () => {
+  for (const [id, outcome] of [[201, "completed"], [0, "unknown"], [402], [NOT_SENT]] as const) {
+    await call([id], { id });
+    await changeRecord(id, () => ({ keyLifetimes: undefined }));
+    const before = await read(id);
+    sent = [];
+
+    const result = outcomeOf([201], { id, ...NO_LIFETIME });
+
+    if (outcome) assert.equal(await result, outcome);
+    else await assert.rejects(result, /TypeError.*Pass 0/);
+    assert.deepEqual([await read(id), sent], [before, []]);
+  }
+});
+
+await testEach("failed requires a version, but completed does not", async () => {
+  const { key } = await call([0]);
+  const before = await read("a");
+  for (const seen of [{}, { key }]) {
+    await assert.rejects(settle("a", "failed", "", seen), /TypeError.*requires `version`/);
+  }
+  assert.deepEqual(await read("a"), before);
+  assert.equal((await settle("a", "completed")).outcome, "completed");
 });
 
 await testEach("the outcome claims only what the responses prove", async () => {
@@ -378,9 +425,9 @@ await testEach("the result says whether it was replayed", async () => {
 await testEach("a decision about an older key is refused", async () => {
   const old = await call([0]);
   await settle("a", "failed", "", old);
-  const { key } = await call([0]);
+  const { key, version } = await call([0]);
   for (const outcome of ["failed", "completed"] as const) {
-    await assert.rejects(settle("a", outcome, "", { key: old.key }), ConflictError);
+    await assert.rejects(settle("a", outcome, "", { key: old.key, version }), ConflictError);
     await assert.rejects(settle("a", outcome, "", { version: old.version }), ConflictError);
   }
   assert.deepEqual((await listed()).map((operation) => operation.key), [key]);
@@ -404,11 +451,11 @@ await testEach("failed is refused if an attempt was in flight when it was listed
   assert.equal(await outcomeOf([201]), "completed");
 });
 
-await testEach("failed without a version waits for the attempt in flight", async () => {
+await testEach("after an earlier release's failed, a call waits for the attempt in flight", async () => {
   // The late result decides whether the second call sends nothing, the same key, or a new one.
   for (const [status, requests, isSameKey] of [[201, 0, true], [504, 1, true], [402, 1, false]] as const) {
     sent = [];
-    const [first, second] = await overlap(status, {}, "failed");
+    const [first, second] = await overlap(status, {}, { isFailedMeanwhile: true });
     assert.deepEqual([second.outcome, sent.length, first.key === second.key], ["completed", requests, isSameKey]);
   }
   assert.deepEqual(warnings, []);
@@ -556,14 +603,14 @@ await test("a missing file is named and not created", (context) => {
   warnings = [];
   assert.deepEqual([unresolved({ database }), get("a", { database })], [[], undefined]);
   assert.deepEqual(warnings.map((text) => text.includes("missing.db")), [true, true]);
-  assert.throws(() => resolve("a", "failed", "", { database }), /ConflictError.*missing\.db/);
+  assert.throws(() => resolve("a", "completed", "", { database }), /ConflictError.*missing\.db/);
   assert.deepEqual(readdirSync(folder), []);
 });
 
 await test("threads share a database in memory", async () => {
   const [id, database] = [randomUUID(), ":memory:"] as const;
-  const { key } = await once(id, ACME, () => ({ status: 201 }), { database });
-  assert.throws(() => resolve(id, "failed", "", { database }), ConflictError);
+  const { key, version } = await once(id, ACME, () => ({ status: 201 }), { ...WITH_KEYS, database });
+  assert.throws(() => resolve(id, "failed", "", { version, database }), ConflictError);
   assert.deepEqual([get(id, { database })?.key, unresolved({ database })], [key, []]);
 
   const code = `const { parentPort, workerData: [file, id, database] } = process.getBuiltinModule("node:worker_threads");
@@ -572,11 +619,74 @@ await test("threads share a database in memory", async () => {
   assert.deepEqual(await events.once(worker, "message"), [key]);
 });
 
-await test("a database that is given but undefined is a warning", () => {
-  warnings = [];
-  unresolved();
-  unresolved<string>({ database: undefined });
-  assert.equal(warnings.filter((text) => /is undefined, so once uses .*once\.db/.test(text)).length, 1);
+await test("every function requires a database, and names the earlier default", async () => {
+  const isRefusal = (error: unknown) =>
+    error instanceof TypeError &&
+    error.message.includes("requires `database`") &&
+    error.message.includes(join(import.meta.dirname, "once.db"));
+  for (const options of [undefined, {}, { database: undefined }, { database: null }, { database: "" }] as never[]) {
+    await assert.rejects(once("a", ACME, () => assert.fail(), options), isRefusal);
+    assert.throws(() => resolve("a", "failed", "", options), isRefusal);
+    assert.throws(() => get("a", options), isRefusal);
+    assert.throws(() => unresolved(options), isRefusal);
+  }
+});
+
+/** Makes `database` a file that does not exist yet, and returns its folder and its path. */
+function useNewFile(context: TestContext): { folder: string; file: string } {
+  const folder = mkdtempSync(join(tmpdir(), "once-"));
+  const mask = process.umask(0o022);
+  context.after(() => {
+    process.umask(mask);
+    rmSync(folder, { recursive: true });
+  });
+  const file = join(folder, "once.db");
+  [database, warnings] = [file, []];
+  return { folder, file };
+}
+
+const modeOf = (file: string) => statSync(file).mode & 0o777;
+const NEEDS_MODES = { skip: process.platform === "win32" };
+
+await test("a call without a lifetime creates no file", async (context) => {
+  const { folder } = useNewFile(context);
+  await assert.rejects(call([201], NO_LIFETIME), /TypeError.*Pass 0/);
+  assert.deepEqual(readdirSync(folder), []);
+});
+
+await test("only the owner can read a new file or its journal", NEEDS_MODES, async (context) => {
+  const { folder } = useNewFile(context);
+  const modes: Record<string, number> = {};
+  // Each transaction reads the clock before it commits.
+  context.mock.method(Date, "now", () => {
+    for (const name of readdirSync(folder)) modes[name] = modeOf(join(folder, name));
+    return 0;
+  });
+
+  await call([201]);
+
+  assert.deepEqual(modes, { "once.db": 0o600, "once.db-journal": 0o600 });
+});
+
+await test("an existing file keeps its mode, even if it is empty", NEEDS_MODES, async (context) => {
+  const { file } = useNewFile(context);
+  writeFileSync(file, "");
+  chmodSync(file, 0o660);
+  await call([201]);
+  assert.equal(modeOf(file), 0o660);
+});
+
+await test("a file system without modes is a warning", async (context) => {
+  useNewFile(context);
+  const chmod = context.mock.method(fs, "chmodSync", () => assert.fail("EPERM"));
+  syncBuiltinESMExports();
+
+  const outcome = await outcomeOf([201]);
+  chmod.mock.restore();
+  syncBuiltinESMExports();
+
+  assert.equal(outcome, "completed");
+  assert.match(warnings.join(), /cannot change its mode/);
 });
 
 await test("an object that is no pool is refused untouched", async () => {
@@ -610,7 +720,8 @@ await testEach("arguments that JSON would lose are refused", async () => {
 
 await testEach("a number and its text are one ID", async () => {
   const number = randomInt(2 ** 47);
-  const keyOf = async (id: string | number) => (await once(id, ACME, () => ({ status: 201 }), { database })).key;
+  const options = { ...WITH_KEYS, database };
+  const keyOf = async (id: string | number) => (await once(id, ACME, () => ({ status: 201 }), options)).key;
   assert.equal(await keyOf(number), await keyOf(String(number)));
 });
 
@@ -641,9 +752,9 @@ await testEach("a misspelt option sends nothing, and the error names the right s
   }
   assert.deepEqual([sent, await read("a")], [[], undefined]);
 
-  assert.throws(() => resolve("a", "failed", "", { database, Version: "1" } as object), /write "version"/);
-  assert.throws(() => get("a", { data_base: database } as object), /write "database"/);
-  assert.throws(() => unresolved({ Database: database } as object), /write "database"/);
+  assert.throws(() => resolve("a", "failed", "", { database, Version: "1" } as never), /write "version"/);
+  assert.throws(() => get("a", { data_base: database } as never), /write "database"/);
+  assert.throws(() => unresolved({ Database: database } as never), /write "database"/);
 });
 
 await testEach("other properties are accepted, and so is a misspelling beside the right option", async () => {
@@ -681,7 +792,7 @@ await test("SQLite commits with fullfsync", async (context) => {
     close.call(this);
   });
 
-  await once(randomUUID(), ACME, () => ({ status: 201 }), { database: ":memory:" });
+  await once(randomUUID(), ACME, () => ({ status: 201 }), { ...WITH_KEYS, database: ":memory:" });
 
   assert.deepEqual(settings, [1, 1]);
 });
@@ -777,11 +888,11 @@ await testEach("a person resolves an unknown operation", async () => {
   const unknown = [await call([0], { id: 1 }), await call([0], { id: 2 })];
   assert.deepEqual((await listed()).map(({ key }) => key), unknown.map(({ key }) => key));
   await settle(1, "completed", "found ch_1");
-  await settle(2, "failed");
+  await failAsListed(2);
   assert.deepEqual(await listed(), []);
   assert.deepEqual([(await call([201], { id: 1 })).reason, sent.length], ["found ch_1", 2]);
   assert.deepEqual([await outcomeOf([201], { id: 2 }), keys()], ["completed", 3]);
-  await assert.rejects(settle(1, "failed"), ConflictError);
+  await assert.rejects(failAsListed(1), ConflictError);
   await assert.rejects(settle(3, "completed"), ConflictError);
   await assert.rejects(settle(1, "done" as never), TypeError);
 });

@@ -65,8 +65,18 @@ type World = {
 };
 type Step = [story: string, after: World];
 type Check = (search: Search, world: World) => void;
-/** With `landsLate`, a request may take effect after 30 s, as long as its `send` has not returned. */
-type Options = Record<"hasKeys" | "storesErrors" | "passesVersion" | "landsLate" | "keysExpire", boolean>;
+type Options = {
+  hasKeys: boolean;
+  storesErrors?: boolean;
+  keysExpire?: boolean;
+  /** A request may take effect after 30 s, as long as its `send` has not returned. */
+  landsLate?: boolean;
+  omitsVersion?: boolean;
+  /** The person uses a release up to 0.1.13, and passes no version. */
+  acceptsAnyFailed?: boolean;
+  /** Any call may state no lifetime, and a record may lack one, as up to 0.1.3. */
+  omitsLifetime?: boolean;
+};
 
 class Search {
   records: (Operation | undefined)[] = [undefined];
@@ -116,6 +126,8 @@ class Search {
       return { record: this.index(operation), action };
     } catch (error) {
       if (error instanceof ConflictError) return { record, action: "refuse" };
+      const lacksLifetime = event.kind === "start" && event.call.keyLifetimeMs === undefined;
+      if (error instanceof TypeError && lacksLifetime) return { record, action: "refuse" };
       throw error;
     }
   }
@@ -140,9 +152,9 @@ class Search {
     return this.aged.get(name) ?? record;
   }
 
-  start(record: number, newKey: string): { record: number; action: string } {
+  start(record: number, newKey: string, call = this.call): { record: number; action: string } {
     // A call that is 10 s old waits least, and waiting changes nothing.
-    return this.apply(record, { kind: "start", call: this.call, newKey, calledAt: -10_000 }, [newKey]);
+    return this.apply(record, { kind: "start", call, newKey, calledAt: -10_000 }, [newKey, call.keyLifetimeMs]);
   }
 
   finish(record: number, sent: number, result: Result): number {
@@ -153,6 +165,17 @@ class Search {
   resolve(record: number, outcome: Finding, { key, version }: { key: string; version?: string }): number {
     const event = { kind: "resolve", id: "a", key, version, outcome, note: "" } as const;
     return this.apply(record, event, [key, version, outcome]).record;
+  }
+
+  /** What a release up to 0.1.13 stores. An attempt in flight stays pending. */
+  failWithoutVersion(record: number, key: string): number {
+    const stored = this.records[record]!;
+    if (stored.key !== key || stored.outcome !== "unknown") return record;
+    const pending = stored.pending.filter(({ startedAt }) => startedAt > -IN_FLIGHT_MS);
+    const possibleEffects = { ...stored.possibleEffects };
+    delete possibleEffects[key];
+    const revision = stored.revision + 1;
+    return this.index({ ...stored, pending, possibleEffects, revision, state: "failed", outcome: "failed" });
   }
 
   *time(world: World): Generator<Step> {
@@ -169,15 +192,12 @@ class Search {
   *workers(world: World): Generator<Step> {
     const { requests, attempts } = world;
     if (attempts < ATTEMPTS && requests.filter(({ sent }) => sent).length < WORKERS) {
-      const { record, action } = this.start(world.record, `key ${attempts}`);
-      if (action === "send") {
-        const { key } = this.records[record]!;
-        const others = requests.filter((each) => each.isRecent && each.key !== key);
-        const isRefused = (each: Request) => ["rejection", "error"].includes(world.results[each.key] ?? "none");
-        assert.ok(others.every(isRefused), "two keys are in flight");
-        const after = addRequest(world, { key, sent: record, isRecent: true, result: "none" });
-        yield [`${key} is sent`, { ...after, record, attempts: attempts + 1 }];
-      }
+      yield* this.send(world, this.call);
+      if (this.options.omitsLifetime) yield* this.send(world, { ...this.call, keyLifetimeMs: undefined });
+    }
+    if (this.options.omitsLifetime && world.record) {
+      const record = this.index({ ...this.records[world.record]!, keyLifetimes: {} });
+      yield ["the record loses its lifetime", { ...world, record }];
     }
 
     for (const [index, request] of requests.entries()) {
@@ -185,6 +205,18 @@ class Search {
       if (request.result === "none" && (request.isRecent || this.options.landsLate)) yield* this.land(rest, request);
       if (request.sent) yield* this.end(rest, request);
     }
+  }
+
+  *send(world: World, call: Call): Generator<Step> {
+    const { record, action } = this.start(world.record, `key ${world.attempts}`, call);
+    if (action !== "send") return;
+    const { key } = this.records[record]!;
+    const others = world.requests.filter((each) => each.isRecent && each.key !== key);
+    const isRefused = (each: Request) => ["rejection", "error"].includes(world.results[each.key] ?? "none");
+    assert.ok(others.every(isRefused), "two keys are in flight");
+    const after = addRequest(world, { key, sent: record, isRecent: true, result: "none" });
+    const step = call.keyLifetimeMs === undefined ? `${key} is sent without a lifetime` : `${key} is sent`;
+    yield [step, { ...after, record, attempts: world.attempts + 1 }];
   }
 
   /** The service handles a request, which `world` no longer holds. */
@@ -220,8 +252,11 @@ class Search {
     const { person } = world;
     const stored = this.records[world.record];
     if (!person && stored?.outcome === "unknown") {
-      const version = this.options.passesVersion ? stored.version : undefined;
+      const version = this.options.omitsVersion ? undefined : stored.version;
       yield ["the person lists", { ...world, person: { key: stored.key, version } }];
+    } else if (person?.finding === "failed" && this.options.acceptsAnyFailed) {
+      const record = this.failWithoutVersion(world.record, person.key);
+      yield ["the person decides failed", { ...world, record, person: null }];
     } else if (person?.finding) {
       const record = this.resolve(world.record, person.finding, person);
       yield [`the person decides ${person.finding}`, { ...world, record, person: null }];
@@ -252,23 +287,23 @@ function addRequest(world: World, request: Request): World {
 }
 
 function explore(check: Check, options: Partial<Options>, services = SERVICES): void {
-  const defaults = { storesErrors: false, passesVersion: true, landsLate: false, keysExpire: false };
   for (const service of services) {
-    const search = new Search({ ...defaults, ...service, ...options });
+    const search = new Search({ ...service, ...options });
     assert.ok(search.run(check) > 1000);
     const states = new Set(search.records.slice(1).map((record) => record?.state));
     assert.deepEqual(states, new Set(["ready", "sending", "unknown", "completed", "failed"]));
   }
 }
 
+const checkAtMostOneEffect: Check = (search, world) => {
+  const outcome = search.records[world.record]?.outcome ?? "unknown";
+  assert.ok(world.ledger.length <= 1, "a duplicate");
+  assert.ok(outcome === "unknown" || world.ledger.length === Number(outcome === "completed"), `a false ${outcome}`);
+  assert.ok(search.finishes(world), "a stuck record");
+};
+
 await test("no order of events gives a duplicate, a false outcome or a stuck record", () => {
-  const check: Check = (search, world) => {
-    const outcome = search.records[world.record]?.outcome ?? "unknown";
-    assert.ok(world.ledger.length <= 1, "a duplicate");
-    assert.ok(outcome === "unknown" || world.ledger.length === Number(outcome === "completed"), `a false ${outcome}`);
-    assert.ok(search.finishes(world), "a stuck record");
-  };
-  explore(check, { keysExpire: true });
+  explore(checkAtMostOneEffect, { keysExpire: true });
 });
 
 await test("a request that lands after the person looked is not hidden", () => {
@@ -281,7 +316,17 @@ await test("a request that lands after the person looked is not hidden", () => {
   explore(check, { landsLate: true });
 });
 
-await test("without a version, no new key is sent while an attempt is in flight", () => {
-  // `Search.workers` checks this in every search. The largest one is not repeated.
-  explore(() => undefined, { passesVersion: false }, SERVICES.slice(0, 2));
+// The largest search is not repeated below.
+
+await test("without a lifetime, no call makes a duplicate", () => {
+  explore(checkAtMostOneEffect, { keysExpire: true, omitsLifetime: true }, SERVICES.slice(0, 2));
+});
+
+await test("without a version, no decision makes a duplicate", () => {
+  explore(checkAtMostOneEffect, { omitsVersion: true }, SERVICES.slice(0, 2));
+});
+
+await test("with an earlier release's failed, no new key is sent while an attempt is in flight", () => {
+  // `Search.send` checks this in every search.
+  explore(() => undefined, { omitsVersion: true, acceptsAnyFailed: true }, SERVICES.slice(0, 2));
 });

@@ -6,7 +6,7 @@ import sys
 import uuid
 
 import billing
-from once import ConflictError, resolve
+from once import ConflictError, get, resolve
 
 
 def openai_agents():
@@ -55,7 +55,8 @@ run = {"with_openai_agents": openai_agents, "with_langgraph": langgraph}[sys.arg
 for job in map(json.loads, sys.stdin):
     billing.INVOICES["1042"] = billing.Invoice("1042", "acme", job["amountCents"])
     if job["decision"]:
-        resolve("charge:1042", job["decision"])
+        listed = get("charge:1042", database=billing.DATABASE)
+        resolve(listed.id, job["decision"], version=listed.version, database=billing.DATABASE)
     try:
         result = run([{"invoice_id": id, "description": text} for id, text in job["calls"]], job["resume"])
     except ConflictError:

@@ -6,7 +6,7 @@ from contextlib import closing
 from dataclasses import asdict
 from http.client import HTTPConnection
 
-import once as module  # Earlier releases have no `get` to import.
+import once as module  # Earlier releases have no `get` or `NotSentError` to import.
 from once import Response, once, resolve, unresolved
 
 database, kind = sys.argv[1:]
@@ -18,6 +18,8 @@ if kind == "pool":
 
 def run(job):
     def send(key, args):
+        if job["url"] == "not sent":
+            raise module.NotSentError
         with closing(HTTPConnection(job["url"].removeprefix("http://"), timeout=120)) as connection:
             connection.request("POST", f"/{job['id']}", json.dumps(args), {"Idempotency-Key": key})
             response = connection.getresponse()
@@ -30,7 +32,7 @@ def run(job):
     if "url" not in job:
         operation = module.get(job["id"], database=database)
         return operation and asdict(operation)
-    options = {"material": ["amountCents"], "attempts": 1}
+    options = {"material": job.get("material", ["amountCents"]), "attempts": 1}
     if job["hasKeys"] is not None:
         options["key_lifetime_seconds"] = 1e12 if job["hasKeys"] else 0
     return asdict(once(job["id"], job["args"], send, database=database, **options))

@@ -2,8 +2,8 @@
 
 import { randomUUID } from "node:crypto";
 import { createInterface } from "node:readline";
-import { INVOICES, UnknownOutcomeError } from "./billing.ts";
-import { ConflictError, type Operation, resolve } from "./once.ts";
+import { DATABASE, INVOICES, UnknownOutcomeError } from "./billing.ts";
+import { ConflictError, get, type Operation, resolve } from "./once.ts";
 
 type Call = { invoiceId: string; description: string };
 type Run = (calls: Call[], resume: boolean) => Promise<unknown>;
@@ -67,7 +67,10 @@ const run = await recipes[process.argv[2]!]!();
 for await (const line of createInterface({ input: process.stdin })) {
   const job = JSON.parse(line) as Job;
   INVOICES.set("1042", { id: "1042", customer: "acme", amountCents: job.amountCents });
-  if (job.decision) resolve("charge:1042", job.decision);
+  if (job.decision) {
+    const listed = await get("charge:1042", { database: DATABASE });
+    resolve("charge:1042", job.decision, "", { version: listed?.version, database: DATABASE });
+  }
   const calls = job.calls.map(([invoiceId, description]) => ({ invoiceId, description }));
   const result = await run(calls, job.resume).catch((error: unknown) => {
     if (error instanceof UnknownOutcomeError) return { id: error.operation.id, key: error.operation.key };

@@ -3,7 +3,9 @@
 import { get, type Operation, type PostgresUrl, unresolved } from "./once.ts";
 
 export async function calls(url: PostgresUrl, text: string): Promise<unknown[]> {
-  const fromFile: (Operation | undefined)[] = [get("a"), get("a", { database: "records.db" })];
+  const fromFile: (Operation | undefined)[] = [get("a", { database: "records.db" })];
+  // @ts-expect-error There is no default database.
+  unresolved({});
   const awaited: (Operation | undefined)[] = [await get("a", { database: url }), await get("a", { database: text })];
   // @ts-expect-error The text may be a URL.
   const notAwaited: Operation | undefined = get("a", { database: text });
