@@ -8,7 +8,7 @@ use crate::model::strategy::KeyPolicy;
 use crate::model::task::Args;
 use crate::model::wording::{self, Wordings};
 
-/// The options of a pinned key. The library `once` has the same options and defaults.
+/// The options of a pinned key. The library `once` has the same options, but no default lifetime.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PinOptions {
     /// How long the harness assumes that the service keeps a key. Zero means that the service takes no keys.
