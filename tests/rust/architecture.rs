@@ -110,9 +110,6 @@ const ALL: [Layers; 8] = [
     },
 ];
 
-/// Released names may refer to any layer, and any layer may re-export them.
-const DEPRECATED: &str = "deprecated";
-
 impl Layers {
     fn directory(&self) -> PathBuf {
         support::repository(self.crate_root).join(self.parent)
@@ -139,9 +136,6 @@ impl Layers {
         for module in self.order.iter().copied().flatten() {
             for file in rust_files(&self.directory().join(module)) {
                 let own_path = file.strip_prefix(&root).unwrap().with_extension("");
-                if !self.parent.is_empty() && own_path.iter().any(|name| name == DEPRECATED) {
-                    continue;
-                }
                 for path in used_paths(&fs::read_to_string(&file).unwrap(), &own_path) {
                     if !self.allows(module, &path) {
                         violations.push(format!("{} must not use {}", file.display(), path.display()));
@@ -226,11 +220,7 @@ fn every_module_has_a_layer() {
     for layers in [CORE, SEARCH, SCREEN, TOOLS, LAB] {
         for file in rust_files(&layers.directory()).iter().filter(|file| file.parent() == Some(&layers.directory())) {
             let name = file.file_stem().unwrap().to_str().unwrap();
-            assert!(
-                layers.level(name).is_some() || ["lib", "internal", DEPRECATED].contains(&name),
-                "{}",
-                file.display()
-            );
+            assert!(layers.level(name).is_some() || ["lib", "internal"].contains(&name), "{}", file.display());
         }
     }
 }
@@ -251,9 +241,9 @@ fn a_screen_uses_no_other_screen_except_that_a_challenge_uses_the_editor_and_the
 }
 
 /// The modules that may use `cli/tools`. `parse` masks secrets in errors, and `screen` passes a log on to `import`.
-const CALLERS_OF_TOOLS: [&str; 4] = ["cli/subcommand", "cli/parse", "cli/screen", "cli/deprecated"];
+const CALLERS_OF_TOOLS: [&str; 3] = ["cli/subcommand", "cli/parse", "cli/screen"];
 
-/// Whether a path, as `used_paths` gives it, leads into the tools' crate, directly or through a released re-export.
+/// Whether a path, as `used_paths` gives it, leads into the tools' crate, directly or through a re-export.
 fn is_in_tools(path: &Path) -> bool {
     ["retryscope_tools", "evidence", "import", "lab", "probe", "cli/import", "cli/lab"]
         .iter()
@@ -281,23 +271,6 @@ fn the_root_crate_reaches_the_tools_only_through_their_commands() {
     }
 }
 
-/// `tui` has the released paths, which hide where things are. Only deprecated code may use them.
-#[test]
-fn live_code_imports_the_screens_by_their_real_names() {
-    let root = support::repository("src");
-    for file in ["room", "export", "cli", "internal"].into_iter().flat_map(|module| rust_files(&root.join(module))) {
-        let own_path = file.strip_prefix(&root).unwrap().with_extension("");
-        if own_path.iter().any(|name| name == DEPRECATED) {
-            continue;
-        }
-        let source = fs::read_to_string(&file).unwrap();
-
-        let uses_facade = used_paths(&source, &own_path).iter().any(|path| path.starts_with("tui"));
-
-        assert!(!uses_facade && !source.contains("retryscope_screen::tui"), "{}", file.display());
-    }
-}
-
 /// Clippy cannot ban a whole crate.
 #[test]
 fn only_the_terminal_layer_calls_the_platform() {
@@ -321,7 +294,6 @@ fn every_way_to_reach_a_forbidden_module_is_found() {
         (LAB, "lab/proxy", "use super::mock::Mock;", false),
         (SCREEN, "screens", "use crate::{app::App, frame::chrome};", false),
         (SCREEN, "frame", "use crate::stage::scene::Scene;", false),
-        (SCREEN, "app", "use crate::tui::keys::Action;", false),
         (LAB, "lab/report", "use crate::lab::Lab;", false),
     ] {
         let name = module.rsplit('/').next().unwrap();

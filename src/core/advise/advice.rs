@@ -89,12 +89,7 @@ impl Advice {
     pub fn is_recommendation_safe(&self) -> bool {
         match &self.mend {
             Remedy::Policy(_) => true,
-            Remedy::Answers { answers, .. } => {
-                // The answers from `advise` always change the service. Only a deprecated search also proposes answers
-                // that the user can act on alone, such as saving the key.
-                let service_must_change = answers.iter().any(Answer::is_of_service);
-                !service_must_change
-            }
+            Remedy::Answers { .. } => false,
             // No safe replacement is on offer, so the user is safe only if the current policy already is.
             Remedy::Unneeded | Remedy::None => self.is_safe(),
         }

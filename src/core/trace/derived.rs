@@ -2,7 +2,7 @@
 
 use super::timeline::{self, Timeline};
 use super::world::Charge;
-use super::{Action, ActionSubject, Event, Expiry, IdlePeriods, MessageId, Trace};
+use super::{Action, ActionSubject, Event, Expiry, MessageId, Trace};
 use crate::model::{AgentId, Time};
 
 impl Trace {
@@ -37,11 +37,6 @@ impl Trace {
     /// Messages that were lost or did not take exactly the network latency, in sending order.
     pub fn irregular_messages(&self) -> &[MessageId] {
         &self.timeline().irregular_messages
-    }
-
-    /// The longest periods without events.
-    pub fn idle(&self) -> &IdlePeriods {
-        &self.timeline().idle_periods
     }
 }
 

@@ -6,9 +6,6 @@
 //!
 //! A key press takes two calls, and the caller must make both. [`WhatIf::move_selection`] changes only the selection,
 //! so `runs` still shows the previous choice until [`WhatIf::update_comparison`] rebuilds it.
-//!
-//! The deprecated *fault picker* of a challenge uses the same type. It keeps the present alternative in its list, does
-//! not sort that list, and compares no runs.
 
 use std::sync::Arc;
 
@@ -23,10 +20,6 @@ use crate::keys::{Action, Direction};
 /// Messages, with the selected message and alternative.
 #[derive(Clone, Debug)]
 pub struct WhatIf {
-    /// The clock before the screen was opened.
-    pub asked_at: Time,
-    /// The end of the run. The program never reads this field, which remains as library API.
-    pub opened_at: Time,
     pub messages: Vec<Message>,
     /// The index of the selected message.
     pub message: usize,
@@ -34,8 +27,8 @@ pub struct WhatIf {
     pub alternatives: Result<Vec<Alternative>, AlternativesError>,
     /// The index of the selected alternative.
     pub alternative: usize,
-    /// The original run and the changed one, side by side. `None` only in the deprecated fault picker.
-    pub runs: Option<Runs>,
+    /// The original run and the changed one, side by side.
+    pub runs: Runs,
 }
 
 impl WhatIf {
@@ -52,7 +45,9 @@ impl WhatIf {
         let selected = in_flight.or(first_faulty).or(messages.first().map(|message| message.id))?;
 
         // `messages` is complete, so a message's ID is also its index in the list.
-        let mut what_if = Self::with_selection(trace, messages, selected.index(), asked_at);
+        let message = selected.index();
+        let alternatives = alternatives_for(trace, messages.get(message));
+        let mut what_if = Self { messages, message, alternatives, alternative: 0, runs: Runs::new(Vec::new(), 0) };
         what_if.keep_changes_sorted_by_impact(trace);
         what_if.update_comparison(trace);
         Some(what_if)
@@ -68,11 +63,6 @@ impl WhatIf {
         self.alternative = 0;
     }
 
-    /// Selects `messages[message]` and lists all its alternatives, without comparing any runs yet.
-    fn with_selection(trace: &Trace, messages: Vec<Message>, message: usize, asked_at: Time) -> Self {
-        let alternatives = alternatives_for(trace, messages.get(message));
-        Self { asked_at, opened_at: trace.end(), messages, message, alternatives, alternative: 0, runs: None }
-    }
 
     pub(crate) fn selected_message(&self) -> Option<&Message> {
         self.messages.get(self.message)
@@ -93,7 +83,7 @@ impl WhatIf {
             rows.push(Row::of("what if", "the changed run", changed));
         }
         let selected_row = rows.len() - 1;
-        self.runs = Some(Runs::new(rows, selected_row));
+        self.runs = Runs::new(rows, selected_row);
     }
 
     /// Tab, `←` and `→` select a message. `↑`, `↓` and the digits select an alternative. Returns whether the action
@@ -116,37 +106,10 @@ impl WhatIf {
     fn step_message(&mut self, trace: &Trace, way: StepDirection) {
         self.message = wrapping_step(self.message, self.messages.len(), way);
         self.alternatives = alternatives_for(trace, self.messages.get(self.message));
-
-        if self.is_fault_picker() {
-            self.select_first_where(|alternative| !alternative.is_present());
-        } else {
             self.keep_changes_sorted_by_impact(trace);
-        }
     }
 }
 
-// The deprecated fault picker.
-impl WhatIf {
-    /// Lists all messages except the network's copies of requests, and selects `chosen` or the last one before it.
-    pub(crate) fn for_fault_picker(trace: &Trace, chosen: MessageId) -> Self {
-        let is_copy = |message: &&Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
-        let messages: Vec<Message> = trace.messages().filter(|message| !is_copy(message)).copied().collect();
-        let index = messages.partition_point(|message| message.id <= chosen).saturating_sub(1);
-        let mut what_if = Self::with_selection(trace, messages, index, trace.end());
-        what_if.select_first_where(Alternative::is_present);
-        what_if
-    }
-
-    /// [`Self::new`] always sets `runs`, so only the picker has none. A field for the mode would break the callers of
-    /// the library that build this struct themselves.
-    const fn is_fault_picker(&self) -> bool {
-        self.runs.is_none()
-    }
-
-    fn select_first_where(&mut self, is_wanted: impl Fn(&Alternative) -> bool) {
-        self.alternative = self.alternatives.iter().flatten().position(is_wanted).unwrap_or(0);
-    }
-}
 
 fn alternatives_for(trace: &Trace, message: Option<&Message>) -> Result<Vec<Alternative>, AlternativesError> {
     match message {

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use rayon::prelude::*;
-use retryscope_core::trace::{Divergence, IdlePeriods, Trace, first_divergence};
+use retryscope_core::trace::{Divergence, Trace, first_divergence};
 
 use super::grid::Cell;
 
@@ -18,8 +18,6 @@ pub struct Runs {
     /// Where the runs part ways: the index in [`Self::traces`] of the run that diverges soonest from the first run, and
     /// that divergence.
     pub parts: Option<(usize, Divergence)>,
-    /// The periods in which nothing happens in any of the runs.
-    pub idle: IdlePeriods,
 }
 
 #[derive(Clone, Debug)]
@@ -27,8 +25,6 @@ pub struct Row {
     pub name: String,
     /// The name as the subject of a sentence.
     pub subject: String,
-    /// The settings that distinguish it from the other rows.
-    pub note: String,
     /// `None` if the run is not part of the grid of strategies and faults.
     pub cell: Option<Cell>,
     /// `None` if the run exceeds the event limit.
@@ -38,9 +34,9 @@ pub struct Row {
 impl Runs {
     pub fn new(rows: Vec<Row>, row: usize) -> Self {
         let traces = rows.iter().filter_map(|row| row.trace.as_deref());
-        let compare_runs = || (first_divergence(traces.clone()), IdlePeriods::of_all(traces.map(Trace::events)));
+        let compare_runs = || (first_divergence(traces.clone())::of_all(traces.map(Trace::events)));
         let ((), (divergence, idle)) = rayon::join(|| build_trace_indices(&rows), compare_runs);
-        Self { rows, row, parts: divergence, idle }
+        Self { rows, row, parts: divergence }
     }
 
     /// The runs within the event limit.
@@ -49,10 +45,10 @@ impl Runs {
     }
 }
 
-/// Makes all traces build their indices now, in parallel. A trace does that on its first query, such as `idle`, so the
+/// Makes all traces build their indices now, in parallel. A trace does that on its first query, such as `ledger`, so the
 /// first frame would otherwise build them one after the other.
 fn build_trace_indices(rows: &[Row]) {
-    rows.par_iter().filter_map(|row| row.trace.as_deref()).for_each(|trace| _ = trace.idle());
+    rows.par_iter().filter_map(|row| row.trace.as_deref()).for_each(|trace| _ = trace.ledger());
 }
 
 impl Row {
@@ -60,6 +56,6 @@ impl Row {
     pub fn of(name: &str, subject: &str, run: &Arc<Trace>) -> Self {
         let name = name.to_owned();
         let subject = subject.to_owned();
-        Self { name, subject, note: String::new(), cell: None, trace: Some(Arc::clone(run)) }
+        Self { name, subject, cell: None, trace: Some(Arc::clone(run)) }
     }
 }

@@ -293,8 +293,8 @@ fn explanations_do_not_reveal_the_future() {
 
     let early = causes_at(&trace, Time::from_ms(37_000));
 
-    assert!(causes_at(&trace, trace.end()).contains("ch_2"));
-    assert!(!early.contains("ch_2") && !early.contains("01:30"), "{early}");
+    assert!(causes_at(&trace, trace.end()).contains("spot the repeat"));
+    assert!(!early.contains("spot the repeat") && !early.contains("90 s"), "{early}");
 }
 
 #[test]
@@ -312,87 +312,83 @@ fn the_last_charge_is_explained() {
         |fault: &str| format!(r#""strategy": {{"key": "none", "verify": "look-alike"}}, "fault": [{fault}]"#);
     each(
         &[
-            (r#""fault": [{"call": 1, "request": "lose"}]"#, ": request 1 was lost"),
-            (&keyed(r#""retention": "10s""#, r#""lost-ack""#), "the idempotency key had expired after 10 s"),
+            (r#""fault": [{"call": 1, "request": "lose"}]"#, "Request 1 was lost"),
+            (&keyed(r#""retention": "10s""#, r#""lost-ack""#), "The idempotency key had expired after 10 s"),
             (
                 &keyed(r#""retention": "1h", "processing": "1m", "inProgress": "both-run""#, r#""none""#),
-                "the service checked the key before the other request had finished",
+                "The service checked the key before the other request had finished",
             ),
             (
                 &keyed(r#""recorded": "after""#, r#"[{"call": 1, "service": "crash"}]"#),
-                "the service had crashed before it recorded the key",
+                "The service had crashed before it recorded the key",
             ),
             // The earlier charge with this key is another agent's, and a keyless charge follows it.
             (
                 r#""strategy": {"key": "per-intent", "maxAttempts": 1}, "fault": [{"call": 1, "request": {"delay": "40s"}}],
                    "contract": {"retention": "30s"}, "others": [{}, {"startsAt": "1s", "strategy": "naive-retry"}]"#,
-                "It has the same key as ch_1, which agent 2 requested, but is charged again: the idempotency key had expired after 30 s",
+                "The idempotency key had expired after 30 s",
             ),
             (
                 &verifies(&format!(r#"{LOST}, {{"lookup": 1, "service": "error"}}"#)),
-                "After attempt 1 the lookup failed, so the agent learned nothing.",
+                "The lookup failed, so the agent retried.",
             ),
             // Processing outlasts the timeout, so the lookup runs before the commit.
-            (SLOW, "Attempt 1 has no response after 30 s: the service had not yet responded to request 1."),
-            (SLOW, "the network takes 2 s each way, a charge takes 45 s, and the agent waits 30 s."),
-            (SLOW, "found nothing. Request 1 was still being processed and committed at 00:47"),
-            // An attempt waits for its latest request.
+            (SLOW, "The service was still working on request 1 after 30 s"),
+            (SLOW, "The lookup ran before request 1 had finished"),
+            // The SDK's timeout is shorter than a round trip.
             (
                 r#""strategy": {"key": "none", "timeout": "7s", "maxAttempts": 2,
                     "transport": {"retries": 3, "timeout": "3s", "backoff": "500ms", "repeatsKey": true}}, "fault": "none""#,
-                "Attempt 1 has no response after 7 s: response 1 (resend) was still in flight.",
+                "Response 2 was still in flight after 3 s, so the SDK timed out.",
             ),
             // A fault after the timeout is not a cause.
             (
                 r#""strategy": {"key": "none", "timeout": "9s", "maxAttempts": 2}, "contract": {"processing": "15s"},
                    "fault": [{"call": 1, "service": "crash"}]"#,
-                "!The service crashes",
+                "!crashed",
             ),
             // The transport resends after a lost response.
-            (
-                r#""strategy": "sdk-retries", "fault": "lost-ack""#,
-                "The network loses response 1. This is the lost-ack fault.",
-            ),
-            (r#""fault": [{"call": 1, "request": "reset"}]"#, "The network resets the connection for request 1."),
+            (r#""strategy": "sdk-retries", "fault": "lost-ack""#, "Response 1 was lost, so the SDK timed out."),
+            (r#""fault": [{"call": 1, "request": "reset"}]"#, "The connection for request 1 was reset."),
             // The charge comes from a copy of the original, not from the resend.
             (
                 r#""strategy": "sdk-retries", "fault": [{"call": 1, "request": {"copies": 2, "apart": "40s"}, "response": "lose"}]"#,
-                "!schedules a resend",
+                "!The SDK",
             ),
             // The crash causes the retry, not the policy.
-            (&forgets("40s"), "After a crash the agent has no record of attempt 1, and starts over."),
-            (&forgets("40s"), "!without verifying"),
-            (&forgets("5s"), "The agent crashes during attempt 1, which does not reveal whether the charge was made."),
+            (&forgets("40s"), "The agent crashed and forgot request 1, so it started over."),
+            (&forgets("40s"), "!timed out"),
+            (&forgets("5s"), "The agent crashed and forgot request 1"),
             (
                 r#""strategy": {"key": "none", "crash": {"at": "5s", "resumeAfter": "1s", "key": "kept", "progress": "kept"}},
                    "fault": [{"call": 1, "request": {"delay": "40s"}}]"#,
-                "40 s after it was sent. The agent stopped waiting for it at 00:05.",
+                "The agent crashed while it waited for a response.",
             ),
             (
                 &verifies(&format!(r#"{LOST}, {{"lookup": 1, "request": "lose"}}"#)),
-                "The lookup for the charge timed out",
+                "The lookup timed out, so the agent retried.",
             ),
             (
                 r#""strategy": {"key": "none", "maxAttempts": 4}, "fault": [{"call": 1, "response": "lose"},
                     {"call": 2, "response": "lose"}, {"call": 3, "response": "lose"}]"#,
-                "The 2 earlier attempts had also ended without success, the first at 00:30.",
+                "Response 3 was lost",
             ),
             (
                 r#""strategy": {"key": "none"}, "fault": [{"down": {"from": "1s", "until": "9s", "sees": "nothing"}}]"#,
-                "The service is down: request 1 gets no response.",
+                "The service was down when request 1 arrived",
             ),
-            (r#""fault": "late-commit""#, ": request 1 was still in flight"),
+            (r#""fault": "late-commit""#, "Request 1 took 90 s to arrive"),
             // The request arrives exactly at the timeout. Messages precede timers.
-            (r#""fault": [{"call": 1, "request": {"delay": "30s"}}]"#, ": response 1 was still in flight"),
+            (r#""fault": [{"call": 1, "request": {"delay": "30s"}}]"#, "Response 1 was still in flight after 30 s"),
             (
                 r#""strategy": {"key": "none", "maxAttempts": 1}, "fault": [{"call": 1, "request": {"delay": "30s"}}]"#,
-                "!stopped waiting",
+                "!to arrive",
             ),
             // The request arrives exactly at the retry.
             (
                 r#""strategy": {"key": "none", "maxAttempts": 2},
                    "fault": [{"call": 1, "request": {"delay": "31s"}}, {"call": 2, "request": "lose"}]"#,
-                "!While it was in flight",
+                "!Request 2",
             ),
             // The only request in flight is another agent's.
             (
@@ -400,7 +396,7 @@ fn the_last_charge_is_explained() {
                     r#"{}, "others": [{{"strategy": "naive-retry", "task": {{"id": "b", "tool": "t", "args": {{}}}}}}]"#,
                     verifies(r#"{"call": 1, "request": "lose"}, {"call": 2, "request": {"delay": "36s"}}"#),
                 ),
-                "No request was in flight either.",
+                "Request 1 of b took 36 s to arrive",
             ),
         ],
         causes_of_last_charge,
@@ -415,32 +411,31 @@ fn only_a_key_that_was_recorded_can_expire() {
     };
     each(
         &[
-            (&under("service-crash"), "the service had crashed before it recorded the key"),
-            (&under("lost-ack"), "the idempotency key had expired after 10 s"),
+            (&under("service-crash"), "The service had crashed before it recorded the key"),
+            (&under("lost-ack"), "The idempotency key had expired after 10 s"),
         ],
         causes_of_last_charge,
     );
 }
 
 #[test]
-fn a_duplicate_is_explained_in_one_sentence() {
-    const NEW: &str = "so the service treated it as a new charge.";
+fn the_last_cause_says_why_the_service_missed_the_repeat() {
     let keyed = |key: &str, retention: &str| {
         let contract = format!(r#""contract": {{"retention": "{retention}"}}"#);
         format!(r#""fault": "lost-ack", "strategy": {{"key": "{key}"}}, {contract}"#)
     };
     each(
         &[
-            (&keyed("none", "1h"), &format!("Why ch_2: it arrived without an idempotency key, {NEW}")),
-            (&keyed("per-attempt", "1h"), &format!("Why ch_2: it arrived with a new idempotency key, {NEW}")),
-            (&keyed("per-intent", "10s"), "Why ch_2: the idempotency key had expired after 10 s."),
-            (&keyed("per-intent", "1h"), "!Why"),
+            (&keyed("none", "1h"), "Without a key, the service could not spot the repeat."),
+            (&keyed("per-attempt", "1h"), "The retry had a new key, so the service could not spot the repeat."),
+            (&keyed("per-intent", "10s"), "The idempotency key had expired after 10 s."),
+            (&keyed("per-intent", "1h"), "!repeat"),
             (
                 r#""fault": "lost-ack", "strategy": {"key": "per-attempt"}, "contract": {"keys": "ignored"}"#,
-                "Why ch_2: the service ignores idempotency keys.",
+                "this service would not have honoured one",
             ),
             // Two tasks with one charge each.
-            (r#""others": [{"startsAt": "1m", "task": {"id": "b", "tool": "t", "args": {}}}]"#, "!Why"),
+            (r#""others": [{"startsAt": "1m", "task": {"id": "b", "tool": "t", "args": {}}}]"#, "!repeat"),
         ],
         causes_of_last_charge,
     );

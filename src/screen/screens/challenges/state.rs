@@ -93,8 +93,6 @@ pub struct OpenChallenge {
     pub hints: usize,
     /// The grade of the player's latest solution, while it is on screen. It has a `score` only if the solution works.
     pub judged: Option<Grade>,
-    /// The old fault picker, which no screen shows. Only the deprecated `toggle_fault_picker` sets it.
-    pub placing: Option<WhatIf>,
 }
 
 impl OpenChallenge {

@@ -195,7 +195,6 @@ impl Challenges {
     pub fn grade_run(&mut self, trace: &Trace) -> bool {
         self.grading.cancel_submission();
         self.failure_outside_level_rules = None;
-        self.update_deprecated_fault_picker(trace);
 
         // For a fix-it challenge, both judges return `None`.
         let spec = self.selected_spec();
@@ -238,12 +237,4 @@ impl Challenges {
         has_improved && saves_to_disk
     }
 
-    /// The released field `placing` may hold a fault picker, which no screen shows. This moves that picker to a new
-    /// run, in which it keeps its selected message.
-    fn update_deprecated_fault_picker(&mut self, trace: &Trace) {
-        if let Some(picker) = self.open.as_mut().and_then(|open| open.placing.as_mut()) {
-            let selected = picker.selected_message().map_or(MessageId::from_index(0), |message| message.id);
-            *picker = WhatIf::for_fault_picker(trace, selected);
-        }
-    }
 }

@@ -34,7 +34,7 @@ const DIVIDER_COLUMNS: u16 = 1;
 const OUTCOME_INDENT: usize = 3;
 
 pub(super) fn draw(frame: &mut Frame<'_>, body: Rect, input: &ViewInput<'_>, what_if: &WhatIf) {
-    let Some(runs) = &what_if.runs else { return };
+    let runs = &what_if.runs;
     let sentence = if !any_option_changes_outcome(input.trace(), what_if) && what_if.messages.len() > 1 {
         let key_or_button = input.control_name("Tab", "messages");
         format!("{key_or_button} selects another message.")
