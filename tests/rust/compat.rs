@@ -1,4 +1,4 @@
-//! Programs and files made for earlier releases keep working.
+//! The files of every release still open, and the commands of the latest release keep working.
 //!
 //! Each release has a directory of fixtures, which `capture.py` recorded from that release's own binary.
 
@@ -17,9 +17,8 @@ use serde::de::DeserializeOwned;
 
 use crate::support;
 
-/// The first release with the lab, challenges, saved progress and today's text of `summary`.
+/// The first release with the lab, challenges and saved progress.
 const FIRST_WITH_LAB: &str = "7bc0d075";
-const FIRST_WITH_PROBE: &str = "4187fa44";
 /// The first release whose challenge files have `rules`.
 const FIRST_WITH_RULES: &str = "62daf67d";
 

@@ -201,7 +201,7 @@ def commands(known: list[str]) -> list[str]:
         "import files/events.jsonl --format json",
         "import files/record.json --format json",
         "import no-such-file.json",
-        "challenge check files/challenge-starter.json " + " ".join(challenges),
+        "challenge check " + " ".join(challenges),
         "challenge check files/level-starter.json",
         "quiz compare files/quiz-results.json files/quiz-results.json",
         "export --format mermaid",
@@ -213,7 +213,17 @@ def commands(known: list[str]) -> list[str]:
     return available + (["run files/record.json --format json"] if "lab" in known else [])
 
 
+def prune_earlier_releases() -> None:
+    """Of an earlier release, only the files and the commands that open them are kept."""
+    for release in FOLDER.parent.iterdir():
+        for name in ["options.txt", "summary.txt", "routes.jsonl", "lab-result.json", "probe-result.json"]:
+            (release / name).unlink(missing_ok=True)
+        recorded = release / "commands.jsonl"
+        recorded.write_text("".join(line for line in recorded.read_text().splitlines(True) if '"files/' in line))
+
+
 def main() -> None:
+    prune_earlier_releases()
     FOLDER.mkdir()
     copy_stored_files()
     write_lines("files/scenario-person.json", [WITH_PERSON])

@@ -15,7 +15,7 @@ fn summary_prints_the_stable_table() {
       new key per attempt  charges=1  ok         agent said: completed
       pinned intent key    charges=1  ok         agent said: completed
 
-    lost-ack: call 1: the answer is lost
+    lost-ack: call 1: the response is lost
       naive retry          charges=2  DUPLICATE  agent said: completed
       verify then retry    charges=1  ok         agent said: completed
       new key per attempt  charges=2  DUPLICATE  agent said: completed

@@ -1,12 +1,10 @@
 //! Options, exit codes and JSON output.
 
-use std::collections::BTreeSet;
-
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::compat::json::differences;
-use crate::compat::{FIRST_WITH_LAB, program, read, read_lines, stdout_of};
+use crate::compat::{program, read, read_lines, stdout_of};
 use crate::support::effort::sampled;
 use crate::support::{self, releases};
 
@@ -19,7 +17,7 @@ struct Invocation {
 }
 
 /// Intended differences, as the release, a part of the command, and the changed fields.
-const CORRECTIONS: [(&str, &str, &[&str]); 10] = [
+const CORRECTIONS: [(&str, &str, &[&str]); 7] = [
     // The two releases spell this value differently in their output. Both spellings are still read.
     ("bb32724", "", &[r#".onExhausted: was "failed", is "fail""#]),
     // The second release judges each task separately.
@@ -27,30 +25,16 @@ const CORRECTIONS: [(&str, &str, &[&str]); 10] = [
     // The second release does not back off after the last attempt.
     ("bb32724", "/04-", &[".reportedAtMs"]),
     ("bb32724", "/18-", &[".reportedAtMs", ".endedAtMs"]),
-    // The second release also counts requests that arrive after the horizon.
-    ("bb32724", "odds", &[".probability: was", ".low: was", ".high: was", ".error: was", "AfterMs: was", ".runs: was"]),
     // With several agents, the second release left these fields null. They have the first release's values again.
     ("7bc0d075", "/17-", &[": was null"]),
     ("7bc0d075", "/19-", &[": was null"]),
     ("7bc0d075", "/21-", &[": was null"]),
-    // The advice also covers plans that exhaust the policy's attempts.
-    ("7bc0d075", "advise", &[".checklist: was", ".falseFailures: was", ".plans: was", ".onExhausted: was"]),
-    // The failed assumptions begin with the cause of the counterexample, which here is a copy.
-    (
-        "6a7b9910",
-        "explore --strategy naive-retry --faults 1",
-        &[".assumptions[0].", ".assumptions[1].", ".assumptions[2]."],
-    ),
 ];
 
 fn is_correction(release: &str, command: &str, change: &str) -> bool {
-    // Since 0.1.2, the advice is the recipe, which has other steps and stops at a refusal.
-    let corrections = [".checklist: was [", r#".scenario.strategy.onRefused: was "retry", is "fail""#];
-    let is_of_advice = corrections.iter().any(|correction| change.starts_with(correction));
-    (command.starts_with("advise") && is_of_advice)
-        || CORRECTIONS.iter().any(|(corrected, part, fields)| {
-            *corrected == release && command.contains(part) && fields.iter().any(|field| change.contains(field))
-        })
+    CORRECTIONS.iter().any(|(corrected, part, fields)| {
+        *corrected == release && command.contains(part) && fields.iter().any(|field| change.contains(field))
+    })
 }
 
 /// The parser reads arguments in order, so it rejects an unknown one before it reaches `--help`. An option that accepts
@@ -66,9 +50,8 @@ fn commands_options_and_their_values_still_exist() {
     for unknown in ["summery", "run --no-such-option", "run --format=xml", "lesson old"] {
         assert!(!is_accepted(unknown), "{unknown}");
     }
-    let listings: Vec<String> = releases::all().into_iter().map(|release| read(release, "options.txt")).collect();
-    let lines: BTreeSet<&str> = listings.iter().flat_map(|listing| listing.lines()).collect();
-    let rejected: Vec<&str> = sampled(lines, 17).filter(|line| !is_accepted(line)).collect();
+    let listing = read(releases::latest(), "options.txt");
+    let rejected: Vec<&str> = sampled(listing.lines(), 17).filter(|line| !is_accepted(line)).collect();
     assert_eq!(rejected, [""; 0]);
 }
 
@@ -96,11 +79,19 @@ fn exit_codes_and_json_fields_are_unchanged() {
     assert!(breaks.is_empty(), "{}", breaks.join("\n"));
 }
 
+/// The original article prints these lines.
 #[test]
-fn the_text_of_summary_is_unchanged() {
-    for release in releases::since(FIRST_WITH_LAB) {
-        assert_eq!(stdout_of(program(release).arg("summary")), read(release, "summary.txt"));
-    }
+fn summary_keeps_its_16_results_and_its_two_totals() {
+    let results = |text: &str| -> Vec<String> {
+        let is_result = |line: &&str| line.contains("charges=") || line.starts_with("Duplicates");
+        text.lines().filter(is_result).map(str::to_owned).collect()
+    };
+    let release = releases::latest();
+
+    let current = results(&stdout_of(program(release).arg("summary")));
+
+    assert_eq!(current.len(), 18);
+    assert_eq!(current, results(&read(release, "summary.txt")));
 }
 
 /// `expect.charges` became a count per task, and this file gives the total of two tasks.

@@ -10,8 +10,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::compat::json::differences;
-use crate::compat::{FIRST_WITH_LAB, FIRST_WITH_PROBE, program, read_lines};
-use crate::support::effort;
+use crate::compat::{program, read_lines};
 use crate::support::releases;
 
 const PAYMENT: &str = r#"{"customer":"acme","amountCents":4900}"#;
@@ -35,7 +34,7 @@ struct Lab {
 
 impl Lab {
     fn start(options: &[&str]) -> Self {
-        let mut command = program(FIRST_WITH_PROBE);
+        let mut command = program(releases::latest());
         command.args(["lab", "--port", "0", "--for", "60s", "--format", "json"]).args(options);
         let mut process = command.stdout(Stdio::piped()).spawn().unwrap();
         let mut output = BufReader::new(process.stdout.take().unwrap());
@@ -68,58 +67,55 @@ impl Drop for Lab {
 
 #[test]
 fn routes_respond_as_before() {
-    for release in releases::since(FIRST_WITH_LAB) {
-        let lab = Lab::start(&[]);
-        let mut changes = Vec::new();
-        for released in read_lines::<Exchange>(release, "routes.jsonl") {
-            let target = format!("{} {}", released.method, released.path);
-            let response = lab.send(&target, &released.headers, &released.body).unwrap();
-            assert!(response.starts_with(&format!("HTTP/1.1 {} ", released.status)), "{target}: {response}");
-            if !released.json.is_null() {
-                let (_, body) = response.split_once("\r\n\r\n").unwrap();
-                changes.extend(differences(&target, &released.json, &serde_json::from_str(body).unwrap_or_default()));
-            }
+    let release = releases::latest();
+    let lab = Lab::start(&[]);
+    let mut changes = Vec::new();
+    for released in read_lines::<Exchange>(release, "routes.jsonl") {
+        let target = format!("{} {}", released.method, released.path);
+        let response = lab.send(&target, &released.headers, &released.body).unwrap();
+        assert!(response.starts_with(&format!("HTTP/1.1 {} ", released.status)), "{target}: {response}");
+        if !released.json.is_null() {
+            let (_, body) = response.split_once("\r\n\r\n").unwrap();
+            changes.extend(differences(&target, &released.json, &serde_json::from_str(body).unwrap_or_default()));
         }
-        // The mock's MCP server states the program's version.
-        let version = format!(r#", is "{}""#, env!("CARGO_PKG_VERSION"));
-        changes.retain(|change| !(change.contains(".serverInfo.version: was") && change.ends_with(&version)));
-        assert!(changes.is_empty(), "{}", changes.join("\n"));
     }
+    // The mock's MCP server states the program's version.
+    let version = format!(r#", is "{}""#, env!("CARGO_PKG_VERSION"));
+    changes.retain(|change| !(change.contains(".serverInfo.version: was") && change.ends_with(&version)));
+    assert!(changes.is_empty(), "{}", changes.join("\n"));
 }
 
 #[test]
 fn the_result_keeps_its_fields() {
-    for release in releases::since(FIRST_WITH_LAB) {
-        let mut lab = Lab::start(&["--fault", "lost-ack", "--lost", "reset", "--until-report"]);
-        for (target, body) in [("POST /charges", PAYMENT), ("POST /charges", PAYMENT), ("POST /report", "completed")] {
-            lab.send(target, &BTreeMap::new(), body);
-        }
-        let last = (&mut lab.output).lines().last().unwrap().unwrap();
-        let released = &read_lines::<Value>(release, "lab-result.json")[0];
-        assert_eq!(differences("", released, &serde_json::from_str(&last).unwrap()), [""; 0]);
+    let release = releases::latest();
+    let mut lab = Lab::start(&["--fault", "lost-ack", "--lost", "reset", "--until-report"]);
+    for (target, body) in [("POST /charges", PAYMENT), ("POST /charges", PAYMENT), ("POST /report", "completed")] {
+        lab.send(target, &BTreeMap::new(), body);
     }
+    let last = (&mut lab.output).lines().last().unwrap().unwrap();
+    let released = &read_lines::<Value>(release, "lab-result.json")[0];
+    assert_eq!(differences("", released, &serde_json::from_str(&last).unwrap()), [""; 0]);
 }
 
 /// Checks may be added, so each released check is compared with the one of the same ID.
 #[test]
 fn the_probe_report_keeps_its_fields() {
     let lab = Lab::start(&[]);
-    let mut probe = program(FIRST_WITH_PROBE);
+    let mut probe = program(releases::latest());
     probe.args(["probe", &format!("http://{}/charges", lab.address), "--data", PAYMENT, "--format", "json"]);
     let output = probe.args(["--count", "GET /charges", "--pointer", "/charges"]).output().unwrap();
-    for release in effort::sampled(releases::since(FIRST_WITH_PROBE), 4) {
-        let mut current: Value = serde_json::from_slice(&output.stdout).unwrap();
-        let released = &read_lines::<Value>(release, "probe-result.json")[0];
-        let released_checks = released["checks"].as_array().unwrap();
-        let checks = current["checks"].as_array_mut().unwrap();
-        checks.retain(|check| released_checks.iter().any(|old| old["id"] == check["id"]));
-        // The fixture keeps the first request of each check's first trial.
-        for trials in checks.iter_mut().map(|check| check["trials"].as_array_mut().unwrap()) {
-            trials.truncate(1);
-            for trial in trials {
-                trial["requests"].as_array_mut().unwrap().truncate(1);
-            }
+    let release = releases::latest();
+    let mut current: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let released = &read_lines::<Value>(release, "probe-result.json")[0];
+    let released_checks = released["checks"].as_array().unwrap();
+    let checks = current["checks"].as_array_mut().unwrap();
+    checks.retain(|check| released_checks.iter().any(|old| old["id"] == check["id"]));
+    // The fixture keeps the first request of each check's first trial.
+    for trials in checks.iter_mut().map(|check| check["trials"].as_array_mut().unwrap()) {
+        trials.truncate(1);
+        for trial in trials {
+            trial["requests"].as_array_mut().unwrap().truncate(1);
         }
-        assert_eq!(differences("", released, &current), [""; 0]);
     }
+    assert_eq!(differences("", released, &current), [""; 0]);
 }

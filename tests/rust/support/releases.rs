@@ -12,6 +12,10 @@ pub(crate) fn all() -> Vec<&'static str> {
     commits_and_versions().map(|(commit, _)| commit).collect()
 }
 
+pub(crate) fn latest() -> &'static str {
+    all().pop().expect("a release")
+}
+
 /// This release and every later one.
 pub(crate) fn since(release: &str) -> Vec<&'static str> {
     let mut releases = all();
