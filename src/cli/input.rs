@@ -19,7 +19,7 @@ use retryscope_core::model::text::reason;
 use retryscope_core::model::{Scenario, Text};
 use retryscope_core::report::fields;
 use retryscope_core::trace::Trace;
-use retryscope_platform::encoding::{InvalidUtf16, to_utf8};
+use retryscope_io::text::{starts_as_utf16, to_utf8};
 use retryscope_screen::internal::app::lesson_file::ReloadedLesson;
 use retryscope_screen::internal::lesson::state::LessonState;
 use strum::IntoStaticStr;
@@ -190,16 +190,11 @@ pub(super) fn read_all<T>(files: &[PathBuf], read: impl Fn(&Path) -> Result<T, S
 
 /// Reads a whole text file, or standard input for `-`.
 pub fn text(file: &Path) -> Result<String, String> {
-    decode_utf8(file, read_text_bytes(file)?)
+    decode_utf8(file, read_within_limit(file, open_text(file)?)?)
 }
 
-pub(super) fn decode_utf8(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
+fn decode_utf8(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
     json::utf8(bytes).map_err(|error| format!("{}: {error}", shown(file)))
-}
-
-/// The bytes of a text file, which need not be valid UTF-8. UTF-16 is converted.
-pub(super) fn read_text_bytes(file: &Path) -> Result<Vec<u8>, String> {
-    read_within_limit(file, open_text(file)?)
 }
 
 fn read_within_limit(file: &Path, reader: impl Read) -> Result<Vec<u8>, String> {
@@ -223,9 +218,15 @@ pub(super) fn expand_home(path: &Path) -> PathBuf {
 
 /// Opens a text file in any supported encoding, and reads it as UTF-8.
 fn open_text(file: &Path) -> Result<impl BufRead, String> {
-    // Invalid text stays invalid, so that the reader can report its position.
-    let text = open_bytes(file).and_then(|bytes| to_utf8(bytes, InvalidUtf16::KeepInvalid));
-    text.map(BufReader::new).map_err(|error| describe_read_error(file, &error))
+    let describe = |error| describe_read_error(file, &error);
+    let mut text = to_utf8(open_bytes(file).map_err(describe)?);
+
+    let mut head = Vec::new();
+    text.by_ref().take(4).read_to_end(&mut head).map_err(describe)?;
+    if starts_as_utf16(&head) {
+        return Err(format!("{}: found UTF-16 without a byte order mark; save the file as UTF-8", shown(file)));
+    }
+    Ok(BufReader::new(io::Cursor::new(head).chain(text)))
 }
 
 /// Opens a file, or standard input for `-`, without decoding it.

@@ -8,12 +8,10 @@
 //! - [`signals`]: Ctrl-C, termination and job control.
 //! - [`process`]: shell commands, and child processes that are stopped together with their descendants.
 //! - [`files`]: the state directory and the private runtime directory.
-//! - [`encoding`]: text files in UTF-16 or with a byte order mark.
 //! - [`ipc`]: connections between processes of the same user.
 //! - [`net`]: options for listening sockets.
 //! - [`interfaces`]: this machine's network addresses.
 
-pub mod encoding;
 pub mod input;
 pub mod interfaces;
 #[doc(hidden)]

@@ -3,8 +3,8 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+use encoding_rs::WINDOWS_1252;
 use retryscope_core::model::json::unquoted_text;
-use retryscope_platform::encoding::from_windows_1252;
 use serde_json::Value;
 
 use super::fields::{self, FieldRole};
@@ -54,7 +54,7 @@ pub(crate) fn repair_unicode(bytes: &[u8]) -> String {
     let mut text = String::with_capacity(bytes.len());
     for chunk in bytes.utf8_chunks() {
         text.push_str(chunk.valid());
-        text.extend(chunk.invalid().iter().copied().map(from_windows_1252));
+        text.push_str(&WINDOWS_1252.decode_without_bom_handling(chunk.invalid()).0);
     }
     replace_lone_surrogates(&text)
 }

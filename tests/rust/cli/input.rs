@@ -283,6 +283,45 @@ fn files_and_standard_input_are_read_as_windows_saves_them() {
 }
 
 #[test]
+fn utf16_without_a_byte_order_mark_is_named_as_the_cause() {
+    let log = include_str!("../../data/logs/claude-code.jsonl");
+    for (command, text) in [("check", SCENARIO.as_str()), ("run", RECORD.as_str()), ("import", log)] {
+        for order in [u16::to_le_bytes, u16::to_be_bytes] {
+            let bytes: Vec<u8> = text.encode_utf16().flat_map(order).collect();
+
+            let output = run([command, &file("unmarked", "mine.json", bytes)]);
+
+            output.assert_status(2);
+            assert_contains(&output.stderr, "UTF-16 without a byte order mark");
+        }
+    }
+}
+
+/// If both letters were replaced by U+FFFD, the second payment would look like a repeat of the first.
+#[test]
+fn two_names_in_windows_1252_stay_two_tasks() {
+    let call = |id: &str| {
+        let function = r#"{"name": "create_payment", "arguments": "{\"customer\": \"M@ller\"}"}"#;
+        format!(
+            r#"{{"role": "assistant", "tool_calls": [{{"id": "{id}", "type": "function", "function": {function}}}]}}"#
+        )
+    };
+    let result =
+        |id: &str| format!(r#"{{"role": "tool", "tool_call_id": "{id}", "content": "{{\"id\": \"pay_{id}\"}}"}}"#);
+    let import = |letters: [u8; 2]| {
+        let mut log = Vec::new();
+        for (id, letter) in ["1", "2"].into_iter().zip(letters) {
+            let lines = format!("{}\n{}\n", call(id), result(id));
+            log.extend(lines.bytes().map(|byte| if byte == b'@' { letter } else { byte }));
+        }
+        run(["import", "--check", &file("windows-1252", "log.jsonl", log)]).status
+    };
+
+    assert_eq!(import([0xfc, 0xf6]), 0);
+    assert_ne!(import([0xfc, 0xfc]), 0);
+}
+
+#[test]
 fn import_finds_the_home_directory_without_a_unix_shell() {
     let log = file("home", "log.jsonl", include_str!("../../data/logs/claude-code.jsonl"));
     let home = &folder("home");

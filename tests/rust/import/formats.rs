@@ -129,7 +129,6 @@ fn every_encoding_gives_the_same_run() {
         ("CRLF", log.replace('\n', "\r\n").into_bytes()),
         ("UTF-16 LE", utf16(u16::to_le_bytes, "\u{feff}")),
         ("UTF-16 BE", utf16(u16::to_be_bytes, "\u{feff}")),
-        ("UTF-16 without a BOM", utf16(u16::to_le_bytes, "")),
         ("gzip members", [gzip(head), gzip(tail)].concat()),
         ("zstd frames", [zstd(head), zstd(tail)].concat()),
         ("zstd after a skippable frame", [b"\x50\x2a\x4d\x18\x01\0\0\0x".to_vec(), zstd(log.as_bytes())].concat()),

@@ -58,13 +58,6 @@ fn a_body_that_need_not_be_parsed_is_sent_unchanged() {
 }
 
 #[test]
-fn windows_1252_is_converted_with_a_warning() {
-    let (sent, stderr) = first_body(b"{\"item\": \"caf\xe9 \x805\"}", &[]);
-    assert_eq!(sent, "{\"item\": \"caf\u{e9} \u{20ac}5\"}");
-    assert!(stderr.contains("read as Windows-1252"), "{stderr}");
-}
-
-#[test]
 fn a_body_that_cannot_be_sent_as_meant_is_refused_before_any_write() {
     let service = Service::start(&[]);
     let keyed = br#"{"item":"a","idempotency_key":"x"}"#;
@@ -80,7 +73,7 @@ fn a_body_that_cannot_be_sent_as_meant_is_refused_before_any_write() {
         (br#"{"meta":"a"}"#, &["--key", "meta.ref"], "JSON field meta.ref"),
         (keyed, &["--other-data", "item=b"], "--other-data: the key belongs in the JSON field idempotency_key"),
         (keyed, &["--failing-data", "{"], "--failing-data: invalid JSON"),
-        (b"a=caf\xe9", &["-H", "Content-Type: text/plain; charset=ISO-8859-1"], "declares another encoding"),
+        (b"{\n\"item\": \"caf\xe9\"}", &[], "body: found invalid UTF-8, allowed: text in UTF-8 (line 2, column 13)"),
         (b"a=caf\xe9 caf\xc3\xa9", &[], "invalid UTF-8"),
         (b"\x89PNG\0", &[], "invalid UTF-8"),
     ];

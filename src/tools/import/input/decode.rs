@@ -3,7 +3,7 @@
 use std::io::{self, BufReader, Cursor, ErrorKind, Read};
 
 use flate2::read::MultiGzDecoder;
-use retryscope_platform::encoding::{InvalidUtf16, is_utf16, to_utf8};
+use retryscope_io::text::to_utf8;
 
 use super::unsupported::{self, UnsupportedFormat};
 use crate::http::zstd;
@@ -14,7 +14,6 @@ const HEAD_BYTES: u64 = 512;
 /// How many times a file may have been compressed.
 const LAYERS_MAX: usize = 2;
 const GZIP_SIGNATURE: &[u8] = b"\x1F\x8B";
-const UTF8_BOM: &[u8] = b"\xEF\xBB\xBF";
 
 type Reader<'a> = Box<dyn Read + 'a>;
 
@@ -55,11 +54,8 @@ pub(in crate::import) fn open_text<'a>(reader: impl Read + 'a) -> Result<Reader<
             reader = Box::new(ExplainErrors(MultiGzDecoder::new(rejoin(head, reader))));
         } else if zstd::starts_with_frame(&head) {
             reader = Box::new(ExplainErrors(zstd::Decoder::new(BufReader::new(rejoin(head, reader)))));
-        } else if is_utf16(&head) {
-            return Ok(to_utf8(rejoin(head, reader), InvalidUtf16::Replace)?);
         } else {
-            let without_bom = head.strip_prefix(UTF8_BOM).unwrap_or(&head);
-            return require_json(without_bom.to_vec(), reader);
+            return require_json(Box::new(to_utf8(rejoin(head, reader))));
         }
     }
     Err(DecodeError::Unsupported(UnsupportedFormat::COMPRESSED_REPEATEDLY))
@@ -72,7 +68,9 @@ fn rejoin(head: Vec<u8>, rest: impl Read) -> impl Read {
 
 /// Refuses text that does not start like JSON. A banner or a damaged first line is allowed, if the text mentions tool
 /// calls and a later line starts like JSON.
-fn require_json(mut head: Vec<u8>, mut rest: Reader<'_>) -> Result<Reader<'_>, DecodeError> {
+fn require_json(mut rest: Reader<'_>) -> Result<Reader<'_>, DecodeError> {
+    let mut head = Vec::new();
+    rest.by_ref().take(HEAD_BYTES).read_to_end(&mut head)?;
     let Some(format) = unsupported::by_first_bytes(&head) else {
         // The text starts like JSON.
         return Ok(Box::new(rejoin(head, rest)));

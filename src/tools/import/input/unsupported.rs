@@ -1,5 +1,7 @@
 //! Names the formats that `import` cannot read, and says how to convert them.
 
+use retryscope_io::text::starts_as_utf16;
+
 use crate::import::ImportError;
 
 const DECOMPRESS: &str = "decompress it first";
@@ -82,6 +84,16 @@ pub(in crate::import) fn mentions_calls(text: &[u8]) -> bool {
 
 /// The format of a file that cannot be JSON, judged by its first bytes. `None` if the file starts like JSON.
 pub(super) fn by_first_bytes(head: &[u8]) -> Option<UnsupportedFormat> {
+    if starts_as_utf16(head) {
+        let may_be_json = head.iter().any(|byte| b"{[".contains(byte));
+        let category = if may_be_json { Category::PossibleLog } else { Category::Unrelated };
+        return Some(UnsupportedFormat {
+            category,
+            found: "UTF-16 without a byte order mark",
+            advice: "save it as UTF-8",
+        });
+    }
+
     let text = head.trim_ascii_start();
     let is_binary = head.iter().copied().any(is_binary_byte);
     let starts_like_json = matches!(text.first().copied(), None | Some(b'{' | b'[' | RECORD_SEPARATOR));
