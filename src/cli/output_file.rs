@@ -81,32 +81,12 @@ impl Drop for OutputFile {
 /// Replaces a file atomically through a temporary file beside it. Symlinks and permissions are preserved.
 pub(super) fn write_atomically(path: &Path, text: &str) -> io::Result<()> {
     let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
-    let (temporary, file) = create_temporary(&path)?;
-    let result = write_with_permissions_of(&path, file, text).and_then(|()| fs::rename(&temporary, &path));
-    if result.is_err() {
-        remove_file(&temporary).ok();
+    let folder = path.parent().unwrap_or(&path);
+    // A plain `NamedTempFile` would be private, but a new output gets the mode that the umask allows.
+    let mut temporary = tempfile::Builder::new().make_in(folder, |name| File::create_new(name))?;
+    if let Ok(metadata) = fs::metadata(&path) {
+        temporary.as_file().set_permissions(metadata.permissions())?;
     }
-    result
-}
-
-/// Writes and closes `file`. If `original` exists, `file` gets its permissions before it has any content.
-fn write_with_permissions_of(original: &Path, mut file: File, text: &str) -> io::Result<()> {
-    if let Ok(metadata) = fs::metadata(original) {
-        file.set_permissions(metadata.permissions())?;
-    }
-    file.write_all(text.as_bytes())
-}
-
-/// Creates a file beside `path`, such as `out.4711-0.new` in process 4711. If that name is taken, perhaps by a file
-/// left from a crash, the next number is tried.
-fn create_temporary(path: &Path) -> io::Result<(PathBuf, File)> {
-    const NAMES_MAX: u32 = 100;
-    for number in 0..NAMES_MAX {
-        let temporary = path.with_extension(format!("{}-{number}.new", std::process::id()));
-        match File::create_new(&temporary) {
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
-            result => return result.map(|file| (temporary, file)),
-        }
-    }
-    Err(io::ErrorKind::AlreadyExists.into())
+    temporary.as_file_mut().write_all(text.as_bytes())?;
+    Ok(temporary.into_temp_path().persist(&path)?)
 }

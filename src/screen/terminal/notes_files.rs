@@ -10,6 +10,7 @@ use std::path::PathBuf;
 
 use retryscope_platform::files;
 use serde::{Deserialize, Serialize};
+use tempfile::NamedTempFile;
 
 use crate::lesson::notes::PresenterNotes;
 use crate::lesson::state::Slot;
@@ -63,7 +64,7 @@ impl NotesFolder {
     }
 
     fn remove_files(&self, number: u32) {
-        for extension in ["new", "json", "lock"] {
+        for extension in ["json", "lock"] {
             _ = fs::remove_file(self.file(number, extension));
         }
     }
@@ -120,11 +121,10 @@ impl Presenter {
         if self.published.as_ref() == Some(&publication) {
             return Ok(());
         }
-        let temporary = self.folder.file(self.number, "new");
-        // An earlier attempt may have failed and left its file behind.
-        _ = fs::remove_file(&temporary);
-        files::create_private(&temporary)?.write_all(&serde_json::to_vec(&publication)?)?;
-        fs::rename(&temporary, self.folder.file(self.number, "json"))?;
+        // Only this user can read a temporary file.
+        let mut temporary = NamedTempFile::new_in(&self.folder.0)?;
+        temporary.write_all(&serde_json::to_vec(&publication)?)?;
+        temporary.persist(self.folder.file(self.number, "json"))?;
         self.published = Some(publication);
         Ok(())
     }
