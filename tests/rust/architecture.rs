@@ -87,7 +87,7 @@ const SCREEN: Layers = Layers {
         &["screens"],
         &["app"],
         &["terminal"],
-        &["tui", "internal"],
+        &["internal"],
     ],
 };
 

@@ -300,10 +300,6 @@ impl TraceState {
         }
         knowledge.gap_to(self.new_charges.by_task[task.index()])
     }
-
-    pub(super) fn agent_ids(&self) -> impl Iterator<Item = AgentId> + use<> {
-        (0..u8::try_from(self.agents.len()).unwrap_or(u8::MAX)).map(AgentId)
-    }
 }
 
 /// Counts the charges that a run has made so far, in a fixed amount of memory.

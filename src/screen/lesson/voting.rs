@@ -129,8 +129,6 @@ pub struct Phones {
     pub address: String,
     /// Who can join, in a sentence.
     pub reach: &'static str,
-    /// Has no effect: a QR code is always black on white. The field stays because it is released.
-    pub has_colours: bool,
     /// The most votes that came from one IP address in the current round.
     pub most_of_one_address: usize,
     /// The candidates for `address`, if the room listens on all interfaces.
@@ -149,7 +147,6 @@ impl Phones {
             ballot: Box::new(ballot),
             address,
             reach,
-            has_colours: true,
             most_of_one_address: 0,
             address_choice: None,
             open_question: None,

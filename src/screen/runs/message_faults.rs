@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use retryscope_core::model::Time;
 use retryscope_core::sim::alternatives::{Alternative, AlternativesError, alternatives};
-use retryscope_core::trace::{Message, MessageId, Payload, Snapshot, Tally, Trace};
+use retryscope_core::trace::{Message, Snapshot, Tally, Trace};
 
 use super::side_by_side::{Row, Runs};
 use crate::keys::step::{StepDirection, clamped_step, wrapping_step};
@@ -63,7 +63,6 @@ impl WhatIf {
         self.alternative = 0;
     }
 
-
     pub(crate) fn selected_message(&self) -> Option<&Message> {
         self.messages.get(self.message)
     }
@@ -106,10 +105,9 @@ impl WhatIf {
     fn step_message(&mut self, trace: &Trace, way: StepDirection) {
         self.message = wrapping_step(self.message, self.messages.len(), way);
         self.alternatives = alternatives_for(trace, self.messages.get(self.message));
-            self.keep_changes_sorted_by_impact(trace);
+        self.keep_changes_sorted_by_impact(trace);
     }
 }
-
 
 fn alternatives_for(trace: &Trace, message: Option<&Message>) -> Result<Vec<Alternative>, AlternativesError> {
     match message {

@@ -34,8 +34,7 @@ pub struct Row {
 impl Runs {
     pub fn new(rows: Vec<Row>, row: usize) -> Self {
         let traces = rows.iter().filter_map(|row| row.trace.as_deref());
-        let compare_runs = || (first_divergence(traces.clone())::of_all(traces.map(Trace::events)));
-        let ((), (divergence, idle)) = rayon::join(|| build_trace_indices(&rows), compare_runs);
+        let ((), divergence) = rayon::join(|| build_trace_indices(&rows), || first_divergence(traces));
         Self { rows, row, parts: divergence }
     }
 

@@ -217,6 +217,23 @@ mod tests {
 
     #[test]
     #[cfg(unix)]
+    fn a_link_is_replaced_and_not_followed() {
+        let folder = folder("link");
+        let mut presenter = Presenter::register(folder.clone()).unwrap();
+        let target = folder.0.join("other");
+        fs::write(&target, "other").unwrap();
+        std::os::unix::fs::symlink(&target, folder.file(presenter.number, "json")).unwrap();
+
+        presenter.publish(Publication { notes: notes("secret"), slot: None }).unwrap();
+
+        assert_eq!(fs::read_to_string(target).unwrap(), "other");
+        assert_eq!(folder.latest_notes(), Some(notes("secret")));
+        drop(presenter);
+        fs::remove_dir_all(folder.0).unwrap();
+    }
+
+    #[test]
+    #[cfg(unix)]
     fn only_this_user_can_read_it() {
         use std::os::unix::fs::MetadataExt;
 

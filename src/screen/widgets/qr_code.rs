@@ -116,8 +116,7 @@ impl SplitCell {
 
 /// A black or white background, with the opposite colour for a block character.
 const fn background(shade: Shade) -> Style {
-    let has_colours = true;
-    let light = Appearance::qr_code(has_colours);
+    let light = Appearance::QR_CODE;
     match shade {
         Shade::Light => light,
         Shade::Dark => Style { fg: light.bg, bg: light.fg, ..light },
@@ -132,7 +131,7 @@ mod tests {
 
     /// Whether each of four stripes of a cell is dark, from the top. The outer two are gaps that no glyph covers.
     fn stripes(cell: &Span<'_>) -> [bool; 4] {
-        let is_background_dark = cell.style.bg == Appearance::qr_code(true).fg;
+        let is_background_dark = cell.style.bg == Appearance::QR_CODE.fg;
         // A block character inverts its half of the cell.
         let half = |block: &str| is_background_dark != (cell.content == block);
         [is_background_dark, half("▀"), half("▄"), is_background_dark]

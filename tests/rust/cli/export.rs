@@ -142,6 +142,23 @@ mod writing {
     }
 
     #[test]
+    fn a_new_file_gets_the_mode_that_the_umask_allows() {
+        let out = empty_folder("umask").join("new.mmd");
+        let script = "umask 027; exec \"$0\" export --format mermaid --out \"$1\"";
+
+        capture(Command::new("sh").args(["-c", script, support::PROGRAM]).arg(&out)).assert_status(0);
+
+        assert_eq!(fs::metadata(out).unwrap().permissions().mode() & 0o777, 0o640);
+    }
+
+    #[test]
+    fn a_pipe_is_written_in_place() {
+        let printed = stdout_of(["export", "--format", "mermaid", "--force", "--out", "/dev/stdout"]);
+
+        assert_contains(&printed, &stdout_of(["export", "--format", "mermaid"]));
+    }
+
+    #[test]
     fn a_dangling_symlink_is_followed() {
         let folder = empty_folder("dangling-link");
         let link = folder.join("link.mmd");

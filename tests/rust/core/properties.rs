@@ -65,9 +65,8 @@ proptest! {
                 let changed = run(&alternative.scenario);
                 prop_assert_eq!(alternative.tally, changed.tally());
                 let parts = divergence(&trace, &changed);
-                prop_assert_eq!(alternative.diverges_at, parts.map(|parts| parts.at));
                 prop_assert!(parts.is_none_or(|parts| tells_apart(&trace, &changed, &parts)), "{parts:?}");
-                prop_assert!(!alternative.is_present() || alternative.diverges_at.is_none());
+                prop_assert!(!alternative.is_present() || parts.is_none());
                 prop_assert!(alternative.scenario.check().is_ok());
             }
         }

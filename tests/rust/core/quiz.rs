@@ -20,7 +20,7 @@ use retryscope_screen::internal::widgets::picture::Picture;
 use serde_json::json;
 
 use crate::support;
-use crate::tui::paint::{act, finish_page};
+use crate::tui::paint::{act, skip_animation};
 
 mod scores;
 
@@ -256,7 +256,7 @@ fn answers_are_hidden_until_the_results_page() {
         (PageKind::Answer, (2, 7))
     );
     // Any key that does not turn the page skips the animation.
-    finish_page(&mut app);
+    skip_animation(&mut app);
     assert_eq!(app.lesson_state().page_number_and_count(), (2, 7));
     assert!(Picture::of(&app, (100, 34)).text().contains("(your answer)"));
     let score = app.lesson_state().score();

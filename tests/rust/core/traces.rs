@@ -225,8 +225,8 @@ fn preset_run(strategy: usize, fault: usize) -> Trace {
 
 fn alternatives_of(trace: &Trace, message: u32) -> Vec<(String, u32, Option<u64>, bool)> {
     let list = alternatives(trace, MessageId::from_index(message)).unwrap();
-    let secs = |at: Option<Time>| at.map(|at| at.as_ms() / 1_000);
-    list.iter().map(|a| (a.words.clone(), a.tally.charges, secs(a.diverges_at), a.is_present())).collect()
+    let diverges_at_s = |run: Option<&Trace>| Some(divergence(trace, run?)?.at.as_ms() / 1_000);
+    list.iter().map(|a| (a.words.clone(), a.tally.charges, diverges_at_s(a.run.as_deref()), a.is_present())).collect()
 }
 
 #[test]

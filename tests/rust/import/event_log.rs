@@ -62,7 +62,7 @@ fn redacted_keys_are_not_known_to_be_equal() {
     assert_contains(&text(lost_responses(2, "order-xx")), &["same key", "contract.keys = ignored (observed"]);
     let trace = analyze(&lost_responses(2, "***")).run(0).unwrap().trace;
     let causes: String = Why::new(&trace, trace.end()).links.into_iter().map(|link| link.sentence).collect();
-    assert_contains(&causes, &["XXX"]);
+    assert_contains(&causes, &["does not show whether the keys were the same"]);
     assert!(!causes.contains("***"), "{causes}");
 }
 

@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 
 use super::{Phone, Response, room};
 use crate::support::effort::is_thorough;
-use crate::tui::paint::{act, finish_page};
+use crate::tui::paint::{act, skip_animation};
 
 const PATH: &str = "/lesson.html";
 
@@ -265,7 +265,7 @@ fn a_phone_gets_the_number_and_the_premise_of_each_quiz_question_and_its_result(
     assert_eq!(session.state(), json!({ "question": null }));
     for (beat, number) in quiz.beats.iter().zip(1..) {
         session.press(Action::PageForward);
-        finish_page(&mut session.app);
+        skip_animation(&mut session.app);
         assert_eq!(session.state()["result"]["premise"], json!(beat.say));
         assert_eq!(session.state()["result"]["quiz"], json!({ "number": number, "of": 6 }));
     }

@@ -42,7 +42,7 @@ use serde_json::{Value, json};
 use crate::tui::paint::{
     SIZE, built_in_lesson, drawn, find, paint, press, press_in_vain, press_unchecked, row, screen, text, words,
 };
-use crate::tui::paint::{act, finish_page};
+use crate::tui::paint::{act, skip_animation};
 
 /// Opens the page's run from the menu, which also works at a question.
 pub(crate) const EXPLORE: &str = "m ↓ Enter";
@@ -74,7 +74,7 @@ pub(crate) fn forward(app: &mut App) {
 /// Lets the page play to its end, past any stop.
 pub(crate) fn play_out(app: &mut App) {
     app.advance(Duration::from_secs(60));
-    finish_page(app);
+    skip_animation(app);
 }
 
 /// Goes to the next page, in the advanced chapters if need be. Returns whether there is one.
@@ -83,7 +83,7 @@ fn next_page(app: &mut App) -> bool {
     if app.lesson_state().is_at_end() {
         press_unchecked(app, "}");
         // The list of the advanced chapters is open, and the same key starts on all of them in order.
-        if app.active_key_context() == Context::Anywhere {
+        if app.active_key_context() == Context::PreparedAnswers {
             press_unchecked(app, "}");
             play_out(app);
         }

@@ -304,10 +304,16 @@ pub(crate) fn words(text: &str) -> String {
 }
 
 /// Ends the animation of a lesson's page, unless a popup hides that page.
-pub(crate) fn finish_page(app: &mut App) {
+fn finish_page(app: &mut App) {
     if app.is_page_unfinished() && !app.has_popup() {
         app.finish_playback();
     }
+}
+
+/// Ends the page's animation, and presses a key that is not bound, so that the app tells a room what it now shows.
+pub(crate) fn skip_animation(app: &mut App) {
+    finish_page(app);
+    app.key(KeyCode::Insert.into());
 }
 
 /// Performs an action without its key. No animation is left to skip, so `PageForward` always turns the page.

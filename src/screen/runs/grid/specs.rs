@@ -89,13 +89,6 @@ impl Grid {
         })
     }
 
-    /// A column's strategy, and the source of its key.
-    pub(crate) fn policy(&self, column: usize) -> Policy {
-        // The key source is read from a cell's spec. Take the cell in the row of the run that is open.
-        let cell = Cell { strategy: column, fault: self.chosen.fault };
-        self.spec_without_circumstances(cell).policy()
-    }
-
     /// The cell that has exactly this run.
     pub(crate) fn cell_of(&self, spec: &RunSpec) -> Option<Cell> {
         let Scenario { fault, .. } = spec.base_scenario();

@@ -19,7 +19,6 @@ use retryscope_core::model::Task;
 use retryscope_core::search::safety::Failure;
 
 use super::audience::Standing;
-use crate::runs::message_faults::WhatIf;
 use crate::screens::editor::state::Edit;
 use crate::screens::game::state::GameState;
 

@@ -4,7 +4,6 @@
 //! side by side.
 
 use rayon::prelude::*;
-use retryscope_core::model::strategy::Verify;
 
 use crate::explain::wording;
 use crate::runs::grid::{Cell, Grid};
@@ -54,20 +53,16 @@ impl Compare {
 
 /// The run of one cell, named after the strategy or the fault that sets it apart.
 fn simulated_row(grid: &Grid, cell: Cell, by: CompareBy) -> Row {
-    let strategy = &grid.strategies[cell.strategy];
     let fault = &grid.faults[cell.fault];
-    let (name, note) = match by {
-        CompareBy::Strategies => {
-            let lookup = if strategy.verify == Verify::None { "no lookup" } else { "with lookup" };
-            (strategy_name(grid, cell), format!("{}, {lookup}", grid.policy(cell.strategy).key.phrase()))
-        }
-        CompareBy::Faults => (fault_name(grid, cell), String::new()),
+    let name = match by {
+        CompareBy::Strategies => strategy_name(grid, cell),
+        CompareBy::Faults => fault_name(grid, cell),
     };
 
     // The fault "none" needs quotes, or "goes wrong under none" would read as "never goes wrong".
     let needs_quotes = by == CompareBy::Faults && fault.plan.is_empty();
     let subject = if needs_quotes { format!("\"{name}\"") } else { name.clone() };
-    Row { name, subject, note, cell: Some(cell), trace: grid.run(cell).cloned() }
+    Row { name, subject, cell: Some(cell), trace: grid.run(cell).cloned() }
 }
 
 /// The title of a cell's strategy. The user's own variant of a preset is `own pinned key`, as on the run screen.

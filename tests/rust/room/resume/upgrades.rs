@@ -226,20 +226,28 @@ fn a_workshop_of_563d978f_keeps_the_first_wording_of_its_reworded_question() {
     assert_eq!(asked["wording"], saved["state"]["firstWordings"][round_of(&asked).to_string()]);
 }
 
-/// A reworded question is recognised by the hash of its run, so this fails if the JSON of a run changes.
+/// A reworded question is recognised by the hash of its run, so the JSON of a run must not change.
 #[test]
 fn a_workshop_of_c728acd9_recognises_a_run_with_a_pinned_key_and_circumstances() {
     let (mut host, mut phone) = upgraded("pinned-key", "c728acd9-pinned-key");
-    let reworded = fixture("pinned-lesson")
-        .replace("How many charges are there?", "How often is the customer charged?")
-        .replace("What does the agent report?", "Which status does the agent report?");
-    fs::write(host.home.join("lesson.json"), reworded).unwrap();
+    fs::write(host.home.join("lesson.json"), fixture("pinned-lesson")).unwrap();
+    let saved: Value = serde_json::from_str(&fixture("c728acd9-pinned-key")).unwrap();
 
     host.start_again();
-
     host.wait_for("at page 5 of the lesson, and 3 had joined.");
-    host.wait_for("2 reworded questions keep their 6 votes.");
-    assert_eq!(state(&mut phone)["mine"], 1);
+    let asked = state(&mut phone);
+    // The lock is a change, so the program saves the workshop again, with its own hashes.
+    host.press(&format!("{FORWARD}{CTRL_L}"));
+    host.wait_for("5/7");
+    interrupt(&mut host);
+
+    let name = format!("{}-{}.json", host.address.port(), saved["lesson"]["id"].as_str().unwrap());
+    let resaved = fs::read_to_string(host.home.join("retryscope/rooms").join(name)).unwrap();
+    let resaved: Value = serde_json::from_str(&resaved).unwrap();
+    assert_eq!(asked["mine"], 1);
+    assert_eq!(resaved["state"]["host"]["lesson"]["isLocked"], true);
+    assert_eq!(resaved["lesson"]["identity"]["questions"], saved["lesson"]["identity"]["questions"]);
+    assert_eq!(resaved["state"]["votes"], saved["state"]["votes"]);
 }
 
 #[test]

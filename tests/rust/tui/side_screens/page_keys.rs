@@ -81,7 +81,7 @@ fn says(app: &App, words: &str) -> bool {
 }
 
 fn is_on_talk(app: &App) -> bool {
-    let has_list = app.active_key_context() == Context::Anywhere;
+    let has_list = app.active_key_context() == Context::PreparedAnswers;
     app.lesson().is_some_and(|lesson| !lesson.is_advanced()) && app.overlay.is_none() && !has_list
 }
 

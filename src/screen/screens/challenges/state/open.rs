@@ -18,11 +18,10 @@
 use retryscope_core::challenge::{Challenge, Grade, Kind};
 use retryscope_core::internal::challenge::{Game, Trick};
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::trace::{MessageId, Trace};
+use retryscope_core::trace::Trace;
 
 use super::grading::Grading;
 use super::{Challenges, OpenChallenge};
-use crate::runs::message_faults::WhatIf;
 use crate::runs::task::Spawner;
 use crate::screens::challenges::settings::FixSetting;
 use crate::screens::editor::state::Edit;
@@ -236,5 +235,4 @@ impl Challenges {
         let saves_to_disk = self.is_kept;
         has_improved && saves_to_disk
     }
-
 }

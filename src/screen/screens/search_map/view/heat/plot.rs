@@ -91,7 +91,7 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
 /// Renders two runs per terminal cell, as coloured half blocks. A correct outcome has no fill, and two of them
 /// share a check mark.
 fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &HeatMap, map: &Map) {
-    const LOWER_HALF: Glyph = Glyph::Level4;
+    const LOWER_HALF: Glyph = Glyph::LowerHalf;
     const CHECK_MARK: Glyph = Glyph::Done;
 
     let fills: Vec<_> = symbols()
