@@ -30,7 +30,7 @@ mirror!(app, explain, frame, keys, lesson, runs, screens, terminal, theme, widge
 
 // Running in a terminal
 
-/// Like [`terminal::run`], but `choice` says whether a terminal with a light background gets the light theme.
+/// Runs a program until it quits. `choice` says whether a terminal with a light background gets the light theme.
 pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, terminal::Error> {
     terminal::run_with(program, choice, &ProgramExtensions::none())
 }

@@ -6,7 +6,7 @@
 //! At start-up, *queries* ask the terminal whether its background is light, whether it is limited to ASCII, and whether
 //! it can draw a line in double size. The replies arrive later as input, and the event loop passes them on.
 //!
-//! Start reading at [`run`], and then `event_loop.rs`. `runtime.rs` connects the app to its files.
+//! Start reading at `run_with`, and then `event_loop.rs`. `runtime.rs` connects the app to its files.
 
 mod double_lines;
 mod event_loop;
@@ -37,7 +37,7 @@ use crate::keys::ControlFlow;
 use crate::lesson::state::Page;
 use crate::theme::Appearance;
 
-/// A full-screen program driven by [`run`].
+/// A full-screen program that the event loop drives.
 pub trait Program {
     /// Renders the current state. Not called while the terminal has zero size.
     fn draw(&self, frame: &mut Frame<'_>);
@@ -131,7 +131,8 @@ fn context(problem: &'static str) -> impl Fn(io::Error) -> Error {
     move |cause| Error(problem, cause)
 }
 
-/// Like [`run`], with a choice of what a light terminal does to the theme, and the program's [`ProgramExtensions`].
+/// Runs a program until it quits, and returns its exit status. `theme_choice` says what a light terminal does to the
+/// theme.
 pub(crate) fn run_with<P: Program>(
     program: &mut P,
     theme_choice: ThemeChoice,

@@ -1,6 +1,6 @@
 //! Tests how a real HTTP service or MCP tool handles idempotency keys: `retryscope probe`.
 //!
-//! [`Probe::new`] validates the [`Options`] without connecting (`target`, `template`). [`Probe::run`] sends each
+//! [`Probe::new`] validates the [`Options`] without connecting (`target`, `template`). Running it sends each
 //! check's requests and counts their effects (`checks`, `runner`, `transport`). Pure functions then judge those
 //! observations (`judge`, `comparison`) and turn them into three things: a [`Report`], saved runs for the run screen,
 //! and the service's measured contract.
@@ -63,12 +63,12 @@ impl Probe {
         format!("Probing {} with at most {} real write requests.", self.target.name(), self.target.requests_max())
     }
 
-    /// Lists the requests that [`run`](Self::run) would send.
+    /// Lists the requests that the probe would send.
     pub fn dry_run(&self, format: Format) -> String {
         report::render_dry_run(&self.target, format)
     }
 
-    /// Like [`run`](Self::run), but also calls `progress` many times a second, with an estimate of the time left.
+    /// Runs the checks, and calls `progress` many times a second, with an estimate of the time left.
     pub fn run_with_progress(&self, mut progress: impl FnMut(Progress), stop: &AtomicBool) -> Result<Report, Error> {
         let tracker = ProgressTracker::new(&mut progress);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Error::Runtime)?;

@@ -1,7 +1,7 @@
 //! The result of `retryscope advise`: whether the user's retry policy is safe, and what to change if it is not.
 //!
 //! The user describes their client and their service by answering a questionnaire. Suppose that the client retries
-//! after a timeout, and the service ignores keys. [`advise`](super::advise()) simulates both under many faults, and
+//! after a timeout, and the service ignores keys. `SpecAdvice::advise` simulates both under many faults, and
 //! fills in an [`Advice`]:
 //!
 //! | Field | Holds | In the example |
@@ -32,7 +32,7 @@ pub struct Advice {
     pub now: SweepResult,
     /// What has to change.
     ///
-    /// The function [`judge`](super::judge) gives only a verdict, so it leaves this as `Unneeded` even if the policy is
+    /// `SpecAdvice::judge` gives only a verdict, so it leaves this as `Unneeded` even if the policy is
     /// unsafe.
     pub mend: Remedy,
     /// A stopgap policy that limits the harm, with its outcomes. It is offered if the remedy is `Answers` or `None`.

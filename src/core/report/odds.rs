@@ -110,7 +110,7 @@ fn key_and_lookup(key: &Value, strategy: &Strategy) -> String {
 /// Above this error bound, a million samples are more accurate than enumeration.
 const SAMPLING_ERROR: f64 = 0.002;
 
-/// Like [`text`]. If the odds are for a scenario file, `setup` describes its key, service and circumstances.
+/// The odds as text. If they are for a scenario file, `setup` describes its key, service and circumstances.
 pub(crate) fn text_with_setup(report: &OddsReport<'_>, setup: Option<&SetupDescription>) -> String {
     let contract = match setup {
         Some(setup) => format!("{} ({setup})", truncated_name(report.contract)),

@@ -58,7 +58,7 @@ pub(super) struct ExtraRun {
 }
 
 impl ExtraRuns {
-    /// Like [`Self::new`], for a [`RunSpec`].
+    /// Simulates the extra runs of `spec` that `bounds` allows.
     pub fn of_spec(spec: &RunSpec, bounds: &Bounds) -> Self {
         if bounds.has_extra_runs() {
             Self::simulate_all(spec, bounds)

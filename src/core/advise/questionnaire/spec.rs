@@ -24,7 +24,7 @@ use crate::recipe::vendor;
 /// The name of a strategy that matches no preset.
 const CUSTOM_CLIENT_NAME: &str = "your-client";
 
-/// The questions with all of their answers. Unlike [`super::questions`], this includes the answer `pinned`.
+/// The questions with all of their answers.
 pub fn all_questions() -> Vec<Question> {
     static QUESTIONS: LazyLock<Vec<Question>> = LazyLock::new(|| {
         serde_json::from_str(include_str!("../../assets/advise.json")).expect("the questions are read in a test")

@@ -6,7 +6,7 @@
 //! lost, or late by any of 10 critical delays, there are 3 × (1 + 10) plans with a fault. A pause is also tried at
 //! several lengths.
 //!
-//! The number of critical delays is not known in advance. So [`estimate`] takes the highest of four rules of thumb:
+//! The number of critical delays is not known in advance. So the estimate takes the highest of four rules of thumb:
 //!
 //! | Estimate | Notices | Critical delays |
 //! |---|---|---|

@@ -21,7 +21,7 @@ pub enum SweepUntil {
     FirstFailure,
 }
 
-/// Like [`sweep`], for a [`RunSpec`].
+/// Runs a candidate under the plans within `bounds`.
 pub fn run_plans(
     spec: &RunSpec,
     bounds: &Bounds,

@@ -23,7 +23,7 @@ pub fn describe_harm(failure: &Failure) -> &'static str {
     words::outcome_words(failure.counterexample.kind).verb_phrase
 }
 
-/// Like [`Failure::hint`], for JSON that the user will paste into `file`. It leaves the results of that file's own run
+/// What to save for a crash, as JSON that the user will paste into `file`. It leaves the results of that file's own run
 /// as they are.
 pub fn crash_hint(failure: &Failure, file: &RunSpec) -> Option<String> {
     let Trigger::Crash(agent) = failure.trigger else { return None };

@@ -34,7 +34,7 @@ pub struct StdioLab {
 }
 
 impl StdioLab {
-    /// Like [`StdioLab::open`], with options.
+    /// Starts the lab: a mock, or a proxy for `server`.
     pub fn open_with(setup: Setup, server: Option<ServerProcess>, options: Options) -> io::Result<Self> {
         let engine = Engine::with_options(setup, options);
 
@@ -74,7 +74,7 @@ impl StdioLab {
         })
     }
 
-    /// Like [`StdioLab::run`], and calls `on_poll` regularly.
+    /// Serves the client until the session ends, and calls `on_poll` regularly.
     pub fn run_with(
         &self,
         options: &SessionOptions,

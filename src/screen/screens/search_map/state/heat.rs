@@ -1,11 +1,11 @@
 //! The state of the map tab, which shows how the outcome of a run depends on two of its parameters.
 //!
-//! Each *cell* of the map is the [current run](crate::runs#terms) with one value of the x parameter and one of the y
+//! Each *cell* of the map is the current run with one value of the x parameter and one of the y
 //! parameter. For example, x is the timeout, and y is the delay of the late request. The map then shows the boundary
 //! beyond which a retry causes a duplicate. The cells are simulated in the background, and the cursor selects one of
 //! them.
 //!
-//! A cell is *blank* (`None`) if its run has too many events, or has a [caveat](crate::stage#terms), such as a request
+//! A cell is *blank* (`None`) if its run has too many events, or has a caveat, such as a request
 //! that is still in flight when the run ends.
 
 mod axis;
