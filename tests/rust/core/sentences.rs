@@ -388,7 +388,7 @@ fn the_last_charge_is_explained() {
             (
                 r#""strategy": {"key": "none", "maxAttempts": 2},
                    "fault": [{"call": 1, "request": {"delay": "31s"}}, {"call": 2, "request": "lose"}]"#,
-                "!Request 2",
+                "Request 1 took 31 s to arrive",
             ),
             // The only request in flight is another agent's.
             (
