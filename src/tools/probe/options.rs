@@ -26,7 +26,7 @@ pub struct Options {
     #[arg(required_unless_present = "server", default_value = "", hide_default_value = true)]
     pub url: String,
     /// HTTP method [default: POST]
-    #[arg(short = 'X', long = "request", alias = "method", value_name = "METHOD", help_heading = REQUEST)]
+    #[arg(short = 'X', long = "request", value_name = "METHOD", help_heading = REQUEST)]
     pub method: Option<String>,
     /// Header as "Name: value", or "@FILE"; repeatable
     #[arg(short = 'H', long = "header", value_name = "HEADER", help_heading = REQUEST)]
@@ -44,7 +44,7 @@ pub struct Options {
     #[arg(long, value_name = "TIME", help_heading = REQUEST)]
     pub timeout: Option<SimDuration>,
     /// Also trust the certificates in this PEM file
-    #[arg(long, alias = "cacert", value_name = "FILE", help_heading = REQUEST)]
+    #[arg(long, value_name = "FILE", help_heading = REQUEST)]
     pub ca_cert: Option<PathBuf>,
     /// Allow real writes to a non-loopback host
     #[arg(long, help_heading = REQUEST)]
