@@ -412,3 +412,14 @@ fn the_labs_folder_is_private_and_holds_no_key() {
     #[cfg(unix)]
     assert_eq!(std::os::unix::fs::MetadataExt::mode(&fs::metadata(folder).expect("a folder")) & 0o777, 0o700);
 }
+
+#[cfg(unix)]
+#[test]
+fn only_the_user_can_open_the_folder_of_the_certificates() {
+    let script = r#"ls -ld "$(dirname "$SSL_CERT_FILE")""#;
+
+    let output = support::program().args(["lab", "--port", "0", "--https", "--", "sh", "-c", script]).output();
+
+    let listing = String::from_utf8(output.expect("the lab runs").stderr).expect("UTF-8");
+    assert!(listing.starts_with("drwx------"), "{listing}");
+}

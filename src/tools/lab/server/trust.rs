@@ -7,14 +7,14 @@
 //! The lab's root comes first in a bundle, because Java's `keytool` imports only the first certificate of a file.
 
 use std::cell::LazyCell;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, Read as _, Write as _};
-use std::path::{self, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{env, process};
 
-use retryscope_platform::files::{create_private, ensure_private_dir};
-use sha2::{Digest as _, Sha256};
+use retryscope_platform::files::create_private;
+use tempfile::TempDir;
 use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 
@@ -43,19 +43,18 @@ const SYSTEM_BUNDLES: [&str; 4] = [
 /// The lab's root and the bundles, in a private folder. Dropping it removes the folder. No file holds a key of the lab.
 #[derive(Debug)]
 pub(crate) struct Trust {
-    folder: PathBuf,
+    folder: TempDir,
     /// For the requests that the lab sends to itself.
     pub client_config: Arc<ClientConfig>,
 }
 
 impl Trust {
     pub(super) fn create(certificate: &ServerCertificate) -> io::Result<Self> {
-        // The root is random, so another user cannot guess this name and take it first.
-        let digest = Sha256::digest(&certificate.root);
-        let name = format!("retryscope-{:08x}", u32::from_be_bytes([digest[0], digest[1], digest[2], digest[3]]));
-        // The client may change its working directory.
-        let folder = path::absolute(env::temp_dir().join(name))?;
-        ensure_private_dir(&folder)?;
+        let mut builder = tempfile::Builder::new();
+        #[cfg(unix)]
+        builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
+        // The folder's path is absolute, so the client may change its working directory.
+        let folder = builder.prefix("retryscope-").tempdir()?;
         let trust = Self { folder, client_config: Arc::clone(&certificate.client) };
 
         let root = certificate_pem(&certificate.root).into_bytes();
@@ -68,7 +67,7 @@ impl Trust {
 
     /// The lab's root certificate alone, for a client that reads none of the variables.
     pub(crate) fn root_file(&self) -> PathBuf {
-        self.folder.join(ROOT_FILE)
+        self.folder.path().join(ROOT_FILE)
     }
 
     pub(crate) fn set_variables(&self, client: &mut process::Command) {
@@ -78,13 +77,7 @@ impl Trust {
     }
 
     fn bundle_file(&self, variable: &str) -> PathBuf {
-        self.folder.join(format!("{}.pem", variable.to_ascii_lowercase()))
-    }
-}
-
-impl Drop for Trust {
-    fn drop(&mut self) {
-        _ = fs::remove_dir_all(&self.folder);
+        self.folder.path().join(format!("{}.pem", variable.to_ascii_lowercase()))
     }
 }
 
