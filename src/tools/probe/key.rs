@@ -5,7 +5,6 @@
 //! an `Idempotency-Key` header, or the name given with `--key`.
 
 use std::collections::BTreeMap;
-use std::hash::{BuildHasher as _, RandomState};
 
 use hyper::header::{HeaderMap, HeaderName};
 use serde_json::Value;
@@ -13,18 +12,6 @@ use serde_json::Value;
 use super::Error;
 use crate::evidence::fields;
 use crate::evidence::json_text::{self, DEPTH_MAX};
-
-/// 64 bits that differ between calls and processes: the standard library seeds each `RandomState` from the OS.
-pub(super) fn random_u64() -> u64 {
-    RandomState::new().hash_one(0)
-}
-
-/// A version 4 UUID, which some services require as the key.
-pub(super) fn uuid() -> String {
-    let hex = format!("{:016x}{:016x}", random_u64(), random_u64());
-    // The fixed digits `4` and `a` are the version and the variant.
-    format!("{}-{}-4{}-a{}-{}", &hex[..8], &hex[8..12], &hex[13..16], &hex[17..20], &hex[20..])
-}
 
 /// Where a request carries its key. A service may expect it in several places.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

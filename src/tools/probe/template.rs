@@ -7,8 +7,9 @@
 use hyper::header::{CONNECTION, HOST, HeaderMap, HeaderName, HeaderValue};
 use hyper::{Method, Uri};
 use serde_json::{Map, Value};
+use uuid::Uuid;
 
-use super::key::{KeyLocation, random_u64, uuid};
+use super::key::KeyLocation;
 use crate::http::client::Client;
 
 const UNIQUE: &str = "{{unique}}";
@@ -27,7 +28,11 @@ pub(super) struct OperationValues {
 impl OperationValues {
     /// New values, and no key.
     pub(super) fn new() -> Self {
-        Self { key: None, unique: (100_000_000 + random_u64() % 900_000_000).to_string(), uuid: uuid() }
+        Self {
+            key: None,
+            unique: (100_000_000 + random_u64() % 900_000_000).to_string(),
+            uuid: Uuid::new_v4().to_string(),
+        }
     }
 
     pub(super) fn without_key(self) -> Self {
@@ -205,8 +210,9 @@ impl Template {
     pub(super) fn request_with_new_trace_headers(&self, operation: &OperationValues) -> Request {
         let mut request = self.request(operation);
         // The W3C format: version, trace id, parent id and flags.
-        let traceparent = format!("00-{:016x}{:016x}-{:016x}-01", random_u64(), random_u64(), random_u64());
+        let traceparent = format!("00-{}-{:016x}-01", Uuid::new_v4().simple(), random_u64());
         request.meta.insert("traceparent".to_owned(), traceparent.as_str().into());
+        let uuid = || Uuid::new_v4().to_string();
         for (name, value) in [("traceparent", traceparent), ("x-request-id", uuid()), ("x-correlation-id", uuid())] {
             // With `--key X-Request-Id`, that header is the key and must stay the same.
             if self.key_location.header.as_ref().is_none_or(|key| key != name) {
@@ -264,4 +270,8 @@ pub(super) fn path_and_query(url: &Uri) -> String {
 
 fn header_value(text: &str) -> HeaderValue {
     HeaderValue::from_str(text).expect("generated values are visible ASCII")
+}
+
+fn random_u64() -> u64 {
+    getrandom::u64().expect("the system has a source of randomness")
 }

@@ -4,7 +4,6 @@
 //! event `2-0`. If it then breaks, the client sends `Last-Event-ID: 2-0`, and gets the events from `2-1` on.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::hash::{BuildHasher as _, RandomState};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 
@@ -72,9 +71,7 @@ pub(super) struct InFlightCall {
 
 impl Session {
     pub(super) fn with_random_id() -> Arc<Self> {
-        // `RandomState` is keyed by the operating system's randomness, so the id cannot be guessed.
-        let id = [0, 1].map(|half| format!("{:016x}", RandomState::new().hash_one(half))).concat();
-        Arc::new(Self { id, ..Self::default() })
+        Arc::new(Self { id: uuid::Uuid::new_v4().simple().to_string(), ..Self::default() })
     }
 
     pub(super) fn is_initialized(&self) -> bool {
