@@ -21,6 +21,7 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
 
+use super::BoxError;
 use super::{encoding, tls};
 use crate::evidence;
 
@@ -89,10 +90,6 @@ pub(crate) struct Client {
     url: Uri,
     tls: Option<Arc<ClientConfig>>,
 }
-
-/// A private copy of `super::BoxError`. Rustdoc shows a private alias as its full type, but a public alias by its name.
-/// Using the public alias would therefore change the documented signature of `send_on`, which is released.
-type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 impl Client {
     /// A client for the scheme, host and port of `url`. HTTPS trusts the system's roots and the PEM file `ca_cert`.

@@ -16,55 +16,7 @@ use crate::lab::Lab;
 pub use crate::lab::config::contract::{KEYED_ANY_BODY, keyed_any_body};
 use crate::lab::engine::Engine;
 pub use crate::lab::mock::mcp::server::HANDSHAKE_VERSIONS;
-use crate::lab::options::{MatchOption, Options};
 use crate::lab::summary::RunSummary;
-
-/// The settings of the command line that [`Options`] keeps private. The default is what a user of the library gets.
-#[derive(Clone, Debug, Default)]
-pub struct CommandOptions {
-    /// Whether a run can pass although a task had no effect (`--at-most-once`). The client must still report the result
-    /// truthfully.
-    pub at_most_once: bool,
-    /// Whether the lab serves HTTPS (`--https`).
-    pub https: bool,
-    /// The body of injected errors (`--error-body`).
-    pub error_body: Option<String>,
-    /// Whether the command line had `--match`. `None` if the lab is used as a library.
-    pub has_match_option: Option<bool>,
-    pub contract: ContractChoice,
-    /// The faults that copy a request, if `--faults` has `all`.
-    pub copies_in_all_faults: Vec<String>,
-}
-
-/// Which contract the user has chosen for the mock.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum ContractChoice {
-    /// The user gave neither `--contract` nor `--scenario`.
-    Omitted,
-    /// `--contract keyed` or `keyed-any-body`. The mock of `--any-path` then also deduplicates by a field such as
-    /// `--key order_id`.
-    Keyed,
-    /// Any other contract, from either option or from a user of the library.
-    #[default]
-    Other,
-}
-
-impl CommandOptions {
-    /// Copies these settings into the private fields of `options`.
-    pub fn apply_to(self, options: &mut Options) {
-        options.at_most_once = self.at_most_once;
-        options.https = self.https;
-        options.error_body = self.error_body;
-        options.match_option = match self.has_match_option {
-            Some(true) => MatchOption::Passed,
-            Some(false) => MatchOption::Omitted,
-            None => MatchOption::NoCommandLine,
-        };
-        options.copies_in_all_faults = self.copies_in_all_faults;
-        options.has_default_contract = self.contract == ContractChoice::Omitted;
-        options.has_explicit_keyed_contract = self.contract == ContractChoice::Keyed;
-    }
-}
 
 /// Why the client's command could not start, if its exit status shows that.
 pub fn client_start_error(engine: &Engine) -> Option<String> {

@@ -66,8 +66,7 @@ impl Proxy {
         let meter = EffectMeter::new(engine.clone(), counter, IN_FLIGHT_TIMEOUT);
         let forwarder = Forwarder { upstream_client, engine };
         Ok(Self {
-            // `struck` is the released name for the patterns of `--match`.
-            match_patterns: upstream.struck,
+            match_patterns: upstream.match_patterns,
             mcp: Arc::new(McpProxy::new(forwarder.clone(), Arc::clone(&meter), tool_counter)),
             http: Arc::new(HttpProxy { forwarder: forwarder.clone(), meter }),
             forwarder,

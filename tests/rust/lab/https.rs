@@ -14,7 +14,7 @@ use retryscope::lab::summary::RunSummary;
 use retryscope::lab::upstream::{Upstream, address};
 use retryscope::lab::{Lab, faults};
 use retryscope::trace::{Report, Verdict};
-use retryscope_tools::internal::lab::{CommandOptions, certificate_notice, certificate_pem, root_certificate};
+use retryscope_tools::internal::lab::{certificate_notice, certificate_pem, root_certificate};
 use serde_json::{Value, json};
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
@@ -34,10 +34,10 @@ const REJECTED: &str = "The client rejected the lab's certificate";
 
 fn open_https(setup: Setup, server: Option<&Server>) -> Lab {
     let mut options = Options::default();
-    CommandOptions { https: true, ..CommandOptions::default() }.apply_to(&mut options);
+    options.https = true;
     let upstream = server.map(|server| Upstream {
         address: address(&server.url()).expect("a URL"),
-        struck: vec!["POST /*".parse().expect("a pattern")],
+        match_patterns: vec!["POST /*".parse().expect("a pattern")],
         count: None,
         key: None,
     });

@@ -8,7 +8,6 @@ use retryscope::lab::options::Options;
 use retryscope::lab::summary::RunSummary;
 use retryscope::model::Contract;
 use retryscope::trace::Verdict;
-use retryscope_tools::internal::lab::{CommandOptions, ContractChoice};
 use serde_json::{Value, json};
 
 use crate::lab::any_path;
@@ -195,8 +194,8 @@ fn the_name_of_a_task_is_a_key_only_under_a_stated_contract() {
     let run = |is_stated: bool, headers: [&str; 2]| {
         let lab = any_path::open("lost-ack", |options| {
             options.key = Some("order_id".to_owned());
-            let contract = if is_stated { ContractChoice::Keyed } else { ContractChoice::Omitted };
-            CommandOptions { contract, ..CommandOptions::default() }.apply_to(options);
+            options.has_explicit_keyed_contract = is_stated;
+            options.has_default_contract = !is_stated;
         });
         for headers in headers {
             _ = exchange(&lab, &request("POST", "/charge", headers, r#"{"order_id":7}"#));

@@ -68,8 +68,8 @@ fn in_front_of(shop: SocketAddr, pattern: &str, count: Option<Count>, setup: Set
 
 fn keyed_by(key: Option<&str>, shop: SocketAddr, pattern: &str, count: Option<Count>, setup: Setup) -> Lab {
     let address = format!("http://{shop}/api").parse().expect("an address");
-    let struck: Vec<Pattern> = vec![pattern.parse().expect("a pattern")];
-    let upstream = Upstream { address, struck, count, key: key.map(str::to_owned) };
+    let match_patterns: Vec<Pattern> = vec![pattern.parse().expect("a pattern")];
+    let upstream = Upstream { address, match_patterns, count, key: key.map(str::to_owned) };
     Lab::open_with(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, Some(upstream), Options::default())
         .expect("a free port")
 }
@@ -92,8 +92,8 @@ fn open_proxy(url: &str, count: Option<Count>, setup: Setup, options: Options) -
 }
 
 fn open_matching_proxy(pattern: &str, url: &str, count: Option<Count>, setup: Setup, options: Options) -> Lab {
-    let struck = vec![pattern.parse().expect("a pattern")];
-    let upstream = Upstream { address: address(url).expect("a URL"), struck, count, key: None };
+    let match_patterns = vec![pattern.parse().expect("a pattern")];
+    let upstream = Upstream { address: address(url).expect("a URL"), match_patterns, count, key: None };
     Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup, Some(upstream), options).expect("a free port")
 }
 

@@ -167,7 +167,7 @@ pub(super) fn watch(options: &LabOptions) -> Result<u8, Failure> {
     }
     let mut log = EventLog::new(is_json, stdout(), trace.scenario().clone());
     loop {
-        let printed = log.follow(|trace, run_number| lab.catch_up(trace, run_number));
+        let printed = log.follow(|trace, run_number| _ = lab.catch_up(trace, run_number));
         let is_over = printed.is_err() || lab.ended().is_some() || signals.status().is_some();
         // A closed pipe, as with `| head`, ends the loop without an error.
         ignore_closed_pipe(printed)?;

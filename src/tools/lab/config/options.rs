@@ -43,37 +43,22 @@ pub struct Options {
     pub mcp: super::mcp::Settings,
     /// Whether a run can pass although a task had no effect (`--at-most-once`). The client must still report the result
     /// truthfully.
-    pub(crate) at_most_once: bool,
+    pub at_most_once: bool,
     /// Whether the lab serves HTTPS instead of HTTP (`--https`).
-    pub(crate) https: bool,
+    pub https: bool,
     /// The body of injected errors under `--any-path` and `--upstream` (`--error-body`). `{status}` is the status code.
-    pub(crate) error_body: Option<String>,
+    pub error_body: Option<String>,
     /// Whether the command line had `--contract keyed` or `keyed-any-body`. Under `--any-path`, the mock then accepts
     /// the `--key` field as an idempotency key, even if it is an ordinary field such as `order_id`.
-    pub(crate) has_explicit_keyed_contract: bool,
+    pub has_explicit_keyed_contract: bool,
 
     // The remaining fields record what the user typed, so that the lab's advice can fit the command line.
-    pub(crate) match_option: MatchOption,
+    /// Whether the command line had `--match`.
+    pub has_match_option: bool,
     /// The command line left the choice of the mock's contract to the lab.
-    pub(crate) has_default_contract: bool,
+    pub has_default_contract: bool,
     /// The faults that copy a request, if `--faults` has `all`.
-    pub(crate) copies_in_all_faults: Vec<String>,
-}
-
-/// Whether the command line had `--match`.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) enum MatchOption {
-    Passed,
-    Omitted,
-    /// The lab is used as a library.
-    #[default]
-    NoCommandLine,
-}
-
-impl MatchOption {
-    pub(crate) const fn is_passed(self) -> bool {
-        matches!(self, Self::Passed)
-    }
+    pub copies_in_all_faults: Vec<String>,
 }
 
 impl Options {

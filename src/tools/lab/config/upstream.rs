@@ -27,7 +27,7 @@ pub struct Upstream {
     /// The base URL; see [`address`].
     pub address: Address,
     /// The write requests, which a fault can strike. All others pass through.
-    pub struck: Vec<Pattern>,
+    pub match_patterns: Vec<Pattern>,
     /// Without a count, effects are inferred from responses.
     pub count: Option<Count>,
     /// The header or body field that identifies a task.

@@ -73,8 +73,7 @@ impl EngineState {
 
     /// `None` if the run satisfies `--at-most-once`, or already fails because its verdict is a duplicate or unknown.
     fn violation_in_result(&self, assessment: &Assessment, options: &Options) -> Option<AtMostOnceViolation> {
-        // Only the deprecated API runs without a ledger.
-        let ledger = &self.ledger_state.as_ref()?.ledger;
+        let ledger = self.ledger();
         let verdict = assessment.verdict?;
         if verdict == Verdict::Duplicate {
             return None;

@@ -26,9 +26,7 @@ impl Engine {
     /// Tells the current run what the client did without a fault. Its fault then skips the requests that wrote nothing.
     pub(in crate::lab) fn set_baseline(&self, baseline: Baseline) {
         let mut state = self.lock();
-        if let Some(ledger) = state.ledger() {
-            ledger.set_earlier_non_writes(baseline.known_non_writes.clone());
-        }
+        state.ledger_mut().set_earlier_non_writes(baseline.known_non_writes.clone());
         let run = &mut state.current_run;
         run.fault_aim.known_non_writes = baseline.known_non_writes.clone();
         run.earlier_baseline = Some(baseline);
@@ -42,16 +40,17 @@ impl Engine {
 impl EngineState {
     /// What this run shows about the client. A run with a fault gives an empty baseline.
     pub(super) fn baseline_for_later_runs(&self) -> Baseline {
-        match &self.ledger_state {
-            Some(ledger_state) if self.is_fault_free() => Baseline {
-                known_non_writes: ledger_state.ledger.known_non_writes(),
-                write_kinds: ledger_state.ledger.write_kinds(),
-                has_client_failed: self.has_client_failed(),
-                has_sent_key: self.simulator.keys() > 0,
-                has_counted_side_requests: self.current_run.request_kinds_taken_for_writes.len() > 1
-                    && ledger_state.ledger.has_surplus_task(),
-            },
-            _ => Baseline::default(),
+        if !self.is_fault_free() {
+            return Baseline::default();
+        }
+        let ledger = self.ledger();
+        Baseline {
+            known_non_writes: ledger.known_non_writes(),
+            write_kinds: ledger.write_kinds(),
+            has_client_failed: self.has_client_failed(),
+            has_sent_key: self.simulator.keys() > 0,
+            has_counted_side_requests: self.current_run.request_kinds_taken_for_writes.len() > 1
+                && ledger.has_surplus_task(),
         }
     }
 
@@ -71,10 +70,8 @@ impl EngineState {
             return true;
         }
 
-        let (Some(baseline), Some(ledger_state)) = (&self.current_run.earlier_baseline, &self.ledger_state) else {
-            return false;
-        };
-        let ledger = &ledger_state.ledger;
+        let Some(baseline) = &self.current_run.earlier_baseline else { return false };
+        let ledger = self.ledger();
         let sent_kinds: HashSet<Fingerprint> = (0..call_count).map(|call| ledger.kind_of_call(call)).collect();
         // For example, the baseline had an order and an email, and this run has only the order. That is suspect only
         // if everything succeeded, because a failed order would explain the missing email.

@@ -82,9 +82,7 @@ impl Engine {
 
     /// Records that the service rejected a signed request after the lab had replaced its `Host` header.
     pub(crate) fn record_broken_signature(&self) {
-        if let Some(ledger) = self.lock().ledger() {
-            ledger.record_interference(Doubt::HostRewritten);
-        }
+        self.lock().ledger_mut().record_interference(Doubt::HostRewritten);
     }
 
     /// Records that the client uses MCP, which changes the advice for a failed run.

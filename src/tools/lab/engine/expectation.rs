@@ -40,24 +40,21 @@ impl EngineState {
     }
 
     fn set_expectation(&mut self, expectation: Option<Expectation>) {
-        if let Some(ledger) = self.ledger() {
-            ledger.set_expectation(expectation);
-        }
+        self.ledger_mut().set_expectation(expectation);
         self.simulator.limit_tasks(self.task_limit());
     }
 
     /// Recomputes the task limit, which also depends on the effects so far. Call this before each write request.
     pub(super) fn refresh_task_limit(&mut self) {
-        let Some(ledger_state) = &mut self.ledger_state else { return };
         // A mock's effects happen in the simulator, so copy them to the lab's reconstructed ledger first.
-        ledger_state.copy_mock_effects_to_ledger(&self.simulator);
+        self.ledger_state.copy_mock_effects_to_ledger(&self.simulator);
         self.simulator.limit_tasks(self.task_limit());
     }
 
     /// Each task should have one effect, so the limit is the expected number of effects. Returns `None`, for no limit,
     /// if the lab cannot rely on that number, on its count of effects, or on its count of tasks.
     fn task_limit(&self) -> Option<usize> {
-        let ledger = &self.ledger_state.as_ref()?.ledger;
+        let ledger = self.ledger();
         let limit = match ledger.expectation()? {
             Expectation::Stated(effects) | Expectation::FaultFree(effects) => effects,
             // The run without a fault failed, so it does not show what the client intends.

@@ -10,8 +10,7 @@ use super::state::EngineState;
 impl EngineState {
     /// Whether a fault made a request fail, and the client sent nothing after it.
     pub(super) fn gave_up_without_retry(&self) -> bool {
-        let Some(ledger_state) = &self.ledger_state else { return false };
-        let ledger = &ledger_state.ledger;
+        let ledger = self.ledger();
         let has_fault = self.simulator.faulted_calls().next().is_some();
         has_fault && !ledger.has_success_for_every_task() && !ledger.has_possible_retry()
     }

@@ -12,19 +12,18 @@ use super::{Dispatch, Ticket};
 
 /// Connects one call to the endpoint that submitted it. The callbacks run under the engine's lock, so they must not
 /// call the engine.
-// The names of the fields are released. Within this crate, use the methods below, which have clearer names.
 #[derive(Default)]
 pub struct CallHooks {
     /// The engine stores the call's ID here, before any callback runs. The endpoint needs the ID to cancel or resume
     /// the call.
     pub ticket: Arc<OnceLock<Ticket>>,
     /// The *arrival hook* runs when the request reaches the service.
-    pub in_hand: Option<Box<dyn FnOnce() + Send>>,
+    pub arrival_hook: Option<Box<dyn FnOnce() + Send>>,
     /// The *stream closer* ends the event stream of a call that can be resumed. If a lost response would reset the
     /// connection, the engine runs this callback instead, and leaves the call open.
-    pub cut: Option<Box<dyn FnOnce() + Send>>,
+    pub stream_closer: Option<Box<dyn FnOnce() + Send>>,
     /// The *forwarder* sends the request upstream, once per delivery.
-    pub work: Option<Box<dyn Fn(Dispatch) + Send>>,
+    pub forwarder: Option<Box<dyn Fn(Dispatch) + Send>>,
 }
 
 impl CallHooks {
@@ -33,26 +32,26 @@ impl CallHooks {
         arrival_hook: Option<Box<dyn FnOnce() + Send>>,
         stream_closer: Option<Box<dyn FnOnce() + Send>>,
     ) -> Self {
-        Self { ticket, in_hand: arrival_hook, cut: stream_closer, work: None }
+        Self { ticket, arrival_hook, stream_closer, forwarder: None }
     }
 
     pub(in crate::lab) fn for_proxy(forwarder: Box<dyn Fn(Dispatch) + Send>) -> Self {
-        Self { work: Some(forwarder), ..Self::default() }
+        Self { forwarder: Some(forwarder), ..Self::default() }
     }
 
     pub(super) const fn has_arrival_hook(&self) -> bool {
-        self.in_hand.is_some()
+        self.arrival_hook.is_some()
     }
 
     pub(super) fn take_arrival_hook(&mut self) -> Option<Box<dyn FnOnce() + Send>> {
-        self.in_hand.take()
+        self.arrival_hook.take()
     }
 
     pub(super) fn take_stream_closer(&mut self) -> Option<Box<dyn FnOnce() + Send>> {
-        self.cut.take()
+        self.stream_closer.take()
     }
 
     pub(super) fn take_forwarder(&mut self) -> Option<Box<dyn Fn(Dispatch) + Send>> {
-        self.work.take()
+        self.forwarder.take()
     }
 }

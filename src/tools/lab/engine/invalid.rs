@@ -87,7 +87,7 @@ impl Engine {
         let has_real_service = state.upstream.is_some();
         let is_possibly_valid_write = has_real_service || kind == InvalidRequestKind::UnreadWrite;
 
-        let Some(ledger) = state.ledger() else { return };
+        let ledger = state.ledger_mut();
         if is_possibly_valid_write {
             ledger.record_refused_write();
         } else if kind == InvalidRequestKind::MalformedWrite {

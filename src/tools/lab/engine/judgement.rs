@@ -103,12 +103,12 @@ pub(crate) struct Judgement {
 }
 
 impl Engine {
-    /// Judges the run so far. `None` only in the deprecated mode that keeps no `Ledger`.
-    pub(crate) fn judgement(&self) -> Option<Judgement> {
+    /// Judges the run so far.
+    pub(crate) fn judgement(&self) -> Judgement {
         let mut state = self.lock();
         let EngineState { ledger_state, simulator, setup, current_run, .. } = &mut *state;
-        let ledger_facts = ledger_state.as_mut()?.facts(simulator, &current_run.http_requests, setup, self.options());
-        Some(state.judge(ledger_facts, self.options()))
+        let ledger_facts = ledger_state.facts(simulator, &current_run.http_requests, setup, self.options());
+        state.judge(ledger_facts, self.options())
     }
 }
 

@@ -17,7 +17,7 @@ impl Engine {
     pub(crate) fn quiet_period(&self, run_number: u32) -> Option<Duration> {
         self.update_if_current_run(run_number, |state| {
             let longest_lag = state.upstream.as_ref().map_or(Duration::ZERO, |link| link.longest_effect_lag);
-            let Some(ledger) = state.ledger() else { return Duration::ZERO };
+            let ledger = state.ledger();
             let period = self.options().settle.unwrap_or_else(|| default_quiet_period(ledger));
 
             // Whatever its response was, a delivery without an effect may still get one. If an earlier effect took 4 s

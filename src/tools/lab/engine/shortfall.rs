@@ -138,9 +138,7 @@ impl EngineState {
 
     /// The client failed under `--any-path`, and no baseline shows whether it can use the mock's responses.
     fn any_path_shortfall(&self, assessment: &Assessment, options: &Options) -> Option<TestShortfall> {
-        // Only the deprecated API runs without a ledger.
-        let ledger = &self.ledger_state.as_ref()?.ledger;
-        if ledger.has_success_for_every_task() {
+        if self.ledger().has_success_for_every_task() {
             return Some(TestShortfall::FailsAfterSuccess);
         }
         // The one effect may be a login, unless the user has selected the write with `--match`.
@@ -166,7 +164,7 @@ impl EngineState {
             return self.shortfall_without_faulted_call();
         };
 
-        let ledger = &self.ledger_state.as_ref()?.ledger;
+        let ledger = self.ledger();
         if self.fault_missed_write(assessment, ledger) {
             let are_writes_assumed = !self.current_run.request_kinds_taken_for_writes.is_empty();
             let missed_write = if are_writes_assumed && assessment.has_fault_hit_task_with_effect {

@@ -25,8 +25,7 @@ pub(crate) struct SideRequests {
 
 impl EngineState {
     pub(super) fn side_requests(&self, assessment: &Assessment, effects: RunEffects<'_>) -> SideRequests {
-        let Some(ledger_state) = &self.ledger_state else { return SideRequests::default() };
-        let ledger = &ledger_state.ledger;
+        let ledger = self.ledger();
         let routes = self.first_routes(ledger);
         if !self.may_have_side_requests() {
             return SideRequests { routes, ..SideRequests::default() };
@@ -46,13 +45,13 @@ impl EngineState {
     /// Whether a client that has failed may never have reached the write that it sent in the run without a fault.
     pub(super) fn may_have_stopped_at_side_request(&self) -> bool {
         let run = &self.current_run;
-        let (Some(baseline), Some(ledger_state)) = (&run.earlier_baseline, &self.ledger_state) else { return false };
+        let Some(baseline) = &run.earlier_baseline else { return false };
         if !self.is_match_option_omitted || !self.may_have_side_requests() {
             return false;
         }
 
         let has_count = run.request_kinds_taken_for_writes.is_empty();
-        let mut sent_kinds = (0..self.simulator.calls()).map(|call| ledger_state.ledger.kind_of_call(call));
+        let mut sent_kinds = (0..self.simulator.calls()).map(|call| self.ledger().kind_of_call(call));
         let has_sent_counted_write = has_count && sent_kinds.any(|kind| baseline.write_kinds.contains(&kind));
         let has_stopped_before_key = baseline.has_sent_key && self.simulator.keys() == 0;
         baseline.has_counted_side_requests || (has_stopped_before_key && !has_sent_counted_write)

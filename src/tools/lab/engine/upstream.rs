@@ -60,7 +60,7 @@ impl Engine {
             counting,
             longest_effect_lag: Duration::ZERO,
         });
-        state.ledger_state = Some(LedgerState::new(Ledger::new(counting)));
+        state.ledger_state = LedgerState::new(Ledger::new(counting));
         // Start a new run with the same setup.
         let new_setup = None;
         state.reset(new_setup);
@@ -69,14 +69,14 @@ impl Engine {
 
     /// Accesses the ledger of `run`, if that is the current run.
     pub(crate) fn with_ledger<T>(&self, run: u32, access: impl FnOnce(&mut Ledger) -> T) -> Option<T> {
-        self.update_if_current_run(run, |state| state.ledger().map(access))?
+        self.update_if_current_run(run, |state| access(state.ledger_mut()))
     }
 
     pub(crate) fn start_delivery(&self, dispatch: Dispatch) -> Option<DeliveryId> {
         self.update_if_current_run(dispatch.run, |state| {
             state.current_run.deliveries.push(StartedDelivery { dispatch, responded_at: None });
-            Some(state.ledger()?.start_delivery(call_index(dispatch.call)))
-        })?
+            state.ledger_mut().start_delivery(call_index(dispatch.call))
+        })
     }
 
     /// Records a response and the count after it. Calls `send_to_client` unless a fault replaces the response.
@@ -90,7 +90,7 @@ impl Engine {
     ) {
         self.update_if_current_run(dispatch.run, |state| {
             state.current_run.deliveries[delivery].responded_at = Some(Instant::now());
-            let Some(ledger) = state.ledger() else { return };
+            let ledger = state.ledger_mut();
             let effects = ledger.finish_delivery(delivery, response, count);
             let outcome_unless_broken = outcome_in_trace(&response, delivery, &effects, ledger);
 
@@ -112,15 +112,15 @@ impl Engine {
     /// Records the response that a client fetched for a call after its stream had broken.
     pub(crate) fn record_resumed(&self, Ticket { run, call }: Ticket, response: Response) {
         self.update_if_current_run(run, |state| {
-            let effects = state.ledger().map(|ledger| ledger.resume_call(call_index(call), response));
-            state.add_effects_to_trace(&effects.unwrap_or_default());
+            let effects = state.ledger_mut().resume_call(call_index(call), response);
+            state.add_effects_to_trace(&effects);
         });
     }
 
     /// Records a count that was taken apart from any response, and measures how late its new effects appeared.
     pub(crate) fn record_count(&self, run: u32, count: u64) {
         self.update_if_current_run(run, |state| {
-            let effects = state.ledger().map(|ledger| ledger.record_count(count)).unwrap_or_default();
+            let effects = state.ledger_mut().record_count(count);
             let response_times =
                 effects.iter().filter_map(|effect| state.current_run.deliveries[effect.delivery].responded_at);
             if let (Some(earliest), Some(link)) = (response_times.min(), &mut state.upstream) {
@@ -136,11 +136,8 @@ impl Engine {
         self.update_if_current_run(run, |state| {
             let is_abandoned = state.current_run.abandoned_calls.contains(&call);
             let is_faulted = state.simulator.faulted_calls().any(|faulted| faulted == call);
-            if let Some(ledger) = state.ledger()
-                && !is_faulted
-                && (is_abandoned || ledger.was_resent(call_index(call)))
-            {
-                ledger.record_interference(Doubt::SlowCount);
+            if !is_faulted && (is_abandoned || state.ledger().was_resent(call_index(call))) {
+                state.ledger_mut().record_interference(Doubt::SlowCount);
                 state.current_run.diagnostics.harmful_count_delay.get_or_insert(delay);
             }
         });

@@ -37,8 +37,7 @@ fn closing_lines(runs: &[RunSummary], how_to_try: impl Fn(&[FaultKind]) -> Strin
     let passes =
         runs.iter().filter(|run| run.failure_ignoring_scenario_expect().is_none() && run.result.trouble.is_none());
     // The tests of a suite choose their own faults, and only its last run is known.
-    let passes: Vec<&Coverage> =
-        passes.filter(|run| run.suite.is_none()).filter_map(|run| run.coverage.as_ref()).collect();
+    let passes: Vec<&Coverage> = passes.filter(|run| run.suite.is_none()).map(|run| &run.coverage).collect();
     let burst = if passes.iter().any(|run| run.has_sent_burst_to_real_service) { ONE_BURST } else { "" };
 
     let is_tried = |kind: &FaultKind| passes.iter().any(|run| run.tried.contains(kind));

@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use retryscope_core::model::{Scenario, Time};
+use retryscope_core::model::Scenario;
 use retryscope_core::report::{json, story};
 use retryscope_core::trace::Trace;
 
@@ -53,7 +53,7 @@ impl<W: Write> EventLog<W> {
     /// Prints the engine's new events. As text, it also prints any new notice about dropped events, refused requests or
     /// a rejected certificate.
     pub fn catch_up(&mut self, engine: &Engine) -> io::Result<()> {
-        self.follow(|trace, run| engine.catch_up(trace, run))?;
+        self.follow(|trace, run| _ = engine.catch_up(trace, run))?;
 
         let is_dropping_events = engine.inspect(|simulator, _| simulator.dropped_events() > 0);
         let refusal_notice = engine.refused().message();
@@ -79,9 +79,8 @@ impl<W: Write> EventLog<W> {
         self.out.flush()
     }
 
-    /// Prints the new events from any source. `update` must bring the trace and the run's number up to date. The time
-    /// that `update` returns is ignored, but is part of this released signature.
-    pub fn follow(&mut self, update: impl FnOnce(&mut Trace, &mut u32) -> Time) -> io::Result<()> {
+    /// Prints the new events from any source. `update` must bring the trace and the run's number up to date.
+    pub fn follow(&mut self, update: impl FnOnce(&mut Trace, &mut u32)) -> io::Result<()> {
         let previous_run = self.run_number;
         update(&mut self.trace, &mut self.run_number);
         if self.run_number != previous_run {

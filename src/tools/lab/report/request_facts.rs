@@ -7,7 +7,7 @@ use serde::{Serialize, Serializer};
 use crate::lab::engine::key::Protocol;
 use crate::lab::engine::{Judgement, RetryDefect, RetryDifference};
 
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct RequestFacts {
     /// Where the requests had their idempotency keys, such as "the Idempotency-Key header".

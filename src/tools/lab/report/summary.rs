@@ -26,7 +26,6 @@ use super::request_facts::RequestFacts;
 use super::result::LabResult;
 use super::suite::SuiteResult;
 use crate::evidence::{Doubt, Expectation, Source};
-use crate::lab::config::options::Options;
 use crate::lab::engine::{AtMostOnceViolation, Baseline, Coverage, Engine, Judgement, TestShortfall};
 
 #[derive(Clone, Debug, Serialize)]
@@ -35,8 +34,7 @@ use crate::lab::engine::{AtMostOnceViolation, Baseline, Coverage, Engine, Judgem
 pub struct RunSummary {
     #[serde(flatten)]
     pub result: LabResult,
-    /// `None` if no evidence is available, as in a summary that was converted from a bare [`LabResult`].
-    pub evidence: Option<Sources>,
+    pub evidence: Sources,
     /// The reasons why the evidence allows more than one verdict, for example that the effects were not counted.
     pub doubts: Vec<Doubt>,
     /// A description of each task that no fault touched.
@@ -79,7 +77,7 @@ pub struct RunSummary {
     #[serde(skip)]
     baseline: Baseline,
     #[serde(skip)]
-    pub(super) coverage: Option<Coverage>,
+    pub(super) coverage: Coverage,
     #[serde(skip)]
     provisional_pass: Option<ProvisionalPass>,
 }
@@ -132,70 +130,50 @@ impl RunSummary {
 
     /// Adds the evidence of the engine's current run to its result.
     pub fn new(engine: &Engine, result: LabResult) -> Self {
-        let client_report = typed_client_report(engine, &result);
-        let mut summary = Self { is_strict: engine.options().strict, ..Self::without_evidence(result, client_report) };
-        if let Some(judgement) = engine.judgement() {
-            summary.add_evidence(&judgement, engine.options());
-            summary.coverage = Some(judgement.coverage.clone());
+        let judgement = engine.judgement();
+        let mut summary = Self::without_advice(engine, result, &judgement);
+        summary.decide_at_most_once(engine.options());
 
-            let context = AdviceContext::of(engine, &judgement, &summary.result);
-            if summary.needs_advice() {
-                let problem =
-                    engine.inspect(|simulator, _now| Problem::of(&summary, &judgement, simulator, engine.options()));
-                summary.advice = problem.map(|problem| problem.advice(&context));
-            }
+        let context = AdviceContext::of(engine, &judgement, &summary.result);
+        if summary.needs_advice() {
+            let problem =
+                engine.inspect(|simulator, _now| Problem::of(&summary, &judgement, simulator, engine.options()));
+            summary.advice = problem.map(|problem| problem.advice(&context));
+        }
 
-            // `--at-most-once` lets a client give up and report "unknown", so even a broken client would pass.
-            // Such a pass is provisional until the client has completed a *baseline*, a run without a fault.
-            if judgement.has_client_failed_without_baseline {
-                summary.mark_pass_as_provisional(engine, &context);
-            }
-            summary.baseline = judgement.baseline_for_later_runs;
+        // A client may give up and report "unknown", so even a broken client would pass. Such a pass is provisional
+        // until the client has completed a *baseline*, a run without a fault.
+        if judgement.has_client_failed_without_baseline {
+            summary.mark_pass_as_provisional(engine, &context);
         }
 
         // If the client is a test suite, add the result of all its tests. That needs this run's finished summary.
         Self { suite: SuiteResult::of(engine, &summary), ..summary }
     }
 
-    fn without_evidence(result: LabResult, report: Option<Report>) -> Self {
+    fn without_advice(engine: &Engine, result: LabResult, judgement: &Judgement) -> Self {
+        let Judgement { assessment, shortfall, .. } = judgement;
         Self {
+            report: typed_client_report(engine, &result),
             result,
-            report,
-            evidence: None,
-            doubts: Vec::new(),
-            untested_tasks: Vec::new(),
-            uncounted_tasks: Vec::new(),
-            delay_too_short: false,
-            expected_effects: None,
-            request_facts: RequestFacts::default(),
+            evidence: Sources { tasks: assessment.identity, effects: assessment.effects },
+            doubts: assessment.doubts.iter().copied().collect(),
+            untested_tasks: judgement.untested_tasks.clone(),
+            uncounted_tasks: judgement.uncounted_tasks.clone(),
+            shortfall: *shortfall,
+            delay_too_short: matches!(shortfall, Some(TestShortfall::ClientOutlastedDelay(_))),
+            expected_effects: judgement.expectation.and_then(ExpectedEffects::of),
+            request_facts: RequestFacts::of(judgement),
+            is_strict: engine.options().strict,
+            at_most_once_violation: judgement.at_most_once_violation,
+            has_possible_retry: judgement.has_possible_retry,
+            baseline: judgement.baseline_for_later_runs.clone(),
+            coverage: judgement.coverage.clone(),
             passes_at_most_once: None,
             advice: None,
             suite: None,
-            is_strict: false,
-            shortfall: None,
-            at_most_once_violation: None,
-            has_possible_retry: false,
-            baseline: Baseline::default(),
-            coverage: None,
             provisional_pass: None,
         }
-    }
-
-    fn add_evidence(&mut self, judgement: &Judgement, options: &Options) {
-        let Judgement { assessment, shortfall, .. } = judgement;
-        // Record whether the lab observed the tasks and the effects, or had to infer them.
-        self.evidence = Some(Sources { tasks: assessment.identity, effects: assessment.effects });
-        self.doubts = assessment.doubts.iter().copied().collect();
-        self.untested_tasks.clone_from(&judgement.untested_tasks);
-        self.uncounted_tasks.clone_from(&judgement.uncounted_tasks);
-        self.expected_effects = judgement.expectation.and_then(ExpectedEffects::of);
-        // A shortfall is a reason why the run tested too little, such as a fault that only hit a login.
-        self.shortfall = *shortfall;
-        self.delay_too_short = matches!(shortfall, Some(TestShortfall::ClientOutlastedDelay(_)));
-        self.request_facts = RequestFacts::of(judgement);
-        self.at_most_once_violation = judgement.at_most_once_violation;
-        self.has_possible_retry = judgement.has_possible_retry;
-        self.decide_at_most_once(options);
     }
 
     fn needs_advice(&self) -> bool {
@@ -242,14 +220,5 @@ impl Engine {
         let elapsed = self.wait_for_requests_in_flight();
         let was_client_stopped = false;
         RunSummary::new(self, LabResult::of(self, elapsed, was_client_stopped))
-    }
-}
-
-impl From<LabResult> for RunSummary {
-    fn from(result: LabResult) -> Self {
-        // There is no engine to ask for the report, so read it from its text.
-        // Of "failed: REASON", only "failed" counts.
-        let report = result.report.as_deref().and_then(|text| Report::named(text.split(':').next()?));
-        Self::without_evidence(result, report)
     }
 }

@@ -212,7 +212,7 @@ fn evidence_line(runs: &[RunSummary]) -> Option<String> {
     }
 
     // `Inferred` sorts after `Observed`, so the maximum is the run with the weakest evidence about its tasks.
-    let weakest = candidates.into_iter().max_by_key(|run| run.evidence.map(|sources| sources.tasks))?;
+    let weakest = candidates.into_iter().max_by_key(|run| run.evidence.tasks)?;
     Some(format!("Evidence: {}\n", weakest.evidence_text()?))
 }
 

@@ -113,7 +113,7 @@ impl Shop {
 
     pub(super) fn behind_lab_matching(&self, pattern: &str, setup: Setup, options: Options) -> Lab {
         let address = format!("http://{}", self.address).parse().unwrap();
-        let upstream = Upstream { address, struck: vec![pattern.parse().unwrap()], count: None, key: None };
+        let upstream = Upstream { address, match_patterns: vec![pattern.parse().unwrap()], count: None, key: None };
         Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup, Some(upstream), options).unwrap()
     }
 }

@@ -1,7 +1,6 @@
 //! Compares `--at-most-once` with the own count of a service that takes no keys, for every small client.
 
 use retryscope::trace::Report;
-use retryscope_tools::internal::lab::CommandOptions;
 
 use super::*;
 use crate::support::effort;
@@ -90,7 +89,7 @@ impl Case {
             respond(stream, 201, "", json!({ "id": rows.len() }).to_string());
         });
         let mut options = synchronous();
-        CommandOptions { at_most_once: true, ..CommandOptions::default() }.apply_to(&mut options);
+        options.at_most_once = true;
         options.expect = u32::try_from(self.orders()).ok().and_then(std::num::NonZeroU32::new);
         options.key = (self.tasks == Tasks::TwoNamed).then(|| "order".to_owned());
         let count = Count::new("GET /count", "").expect("a count");

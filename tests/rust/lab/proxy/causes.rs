@@ -2,8 +2,6 @@
 
 use std::num::NonZeroU32;
 
-use retryscope_tools::internal::lab::CommandOptions;
-
 use super::*;
 
 fn open_counted(url: &str, fault: &str) -> Lab {
@@ -90,8 +88,7 @@ fn an_empty_request_has_lost_its_body_only_after_a_status_that_invites_a_resend(
 fn the_error_body_replaces_only_injected_errors() {
     let server = serve(|_, stream| respond(stream, 500, "", "the service's own"));
     let mut options = synchronous();
-    let error_body = Some("<Code>{status}</Code>".to_owned());
-    CommandOptions { error_body, ..CommandOptions::default() }.apply_to(&mut options);
+    options.error_body = Some("<Code>{status}</Code>".to_owned());
     let lab = open_proxy(&server.url(), None, setup("gateway-502"), options);
 
     let injected = order(&lab, None).expect("a response");

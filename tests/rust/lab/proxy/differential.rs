@@ -13,7 +13,6 @@ use std::ops::Range;
 use std::sync::atomic::AtomicUsize;
 
 use retryscope::trace::Report;
-use retryscope_tools::internal::lab::CommandOptions;
 
 use self::case::{Case, Change, Defect, Habit, Intent, KeyPolicy, Sides, Worker};
 use self::service::Service;
@@ -68,8 +67,8 @@ impl Comparison {
         let handler = Arc::clone(&service);
         let server = serve(move |request, stream| handler.handle(request, stream));
         let mut options = Options::default();
-        CommandOptions { at_most_once: report.is_some(), https: case.is_https, ..CommandOptions::default() }
-            .apply_to(&mut options);
+        options.at_most_once = report.is_some();
+        options.https = case.is_https;
         options.key = case.key_option.map(str::to_owned);
         if case.intent == Intent::Stated {
             options.expect = u32::try_from(case.tasks * case.rows).ok().and_then(NonZeroU32::new);

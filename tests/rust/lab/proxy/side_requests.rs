@@ -3,7 +3,6 @@
 use std::num::NonZeroU32;
 
 use retryscope::trace::Report;
-use retryscope_tools::internal::lab::CommandOptions;
 
 use super::groupings::Counted;
 use super::*;
@@ -72,7 +71,7 @@ fn a_fault_on_an_accepted_log_line_does_not_test_the_charge() {
 #[test]
 fn giving_up_at_an_accepted_log_line_does_not_pass_at_most_once() {
     let mut options = expecting(1);
-    CommandOptions { at_most_once: true, ..CommandOptions::default() }.apply_to(&mut options);
+    options.at_most_once = true;
     let [fault_free, faulted] = ["none", "lost-request"].map(|fault| service(fault, options.clone(), 202));
     log(&fault_free.lab);
     pay(&fault_free.lab, KEY);

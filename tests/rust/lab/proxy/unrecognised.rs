@@ -59,7 +59,7 @@ impl Run {
         options.key = flags.key.map(str::to_owned);
         let upstream = Upstream {
             address: address(&server.url()).expect("a URL"),
-            struck: vec![flags.pattern.parse().expect("a pattern")],
+            match_patterns: vec![flags.pattern.parse().expect("a pattern")],
             count: flags.has_count.then(|| Count::new("GET /count", "").expect("a count")),
             key: None,
         };

@@ -10,7 +10,7 @@ use retryscope_core::model::contract::Keys;
 use retryscope_core::model::json::quote;
 use retryscope_core::model::{Contract, Scenario, SimDuration, Strategy, Text};
 use retryscope_core::sim::live::FaultSchedule;
-use retryscope_tools::internal::lab::{CommandOptions, ContractChoice, KEYED_ANY_BODY};
+use retryscope_tools::internal::lab::KEYED_ANY_BODY;
 use retryscope_tools::lab::engine::Setup;
 use retryscope_tools::lab::options::Options;
 use retryscope_tools::lab::upstream::{Count, Pattern, Upstream};
@@ -98,30 +98,18 @@ impl LabOptions {
             options.any_path_writes = parse_patterns(&self.patterns)?;
         }
 
-        // The remaining fields of `Options` are private, and are set through `CommandOptions`.
-        let command_options = CommandOptions {
-            at_most_once: self.at_most_once,
-            https: self.https,
-            error_body: self.error_body.as_deref().map(text_or_file).transpose()?,
-            // Whether the user passed `--match`. This is `None` only if the lab is used as a library.
-            has_match_option: Some(!self.patterns.is_empty()),
-            contract: self.contract_choice(),
-            copies_in_all_faults: self.copies_in_all_faults(),
-        };
-        command_options.apply_to(&mut options);
-        Ok(options)
-    }
+        options.at_most_once = self.at_most_once;
+        options.https = self.https;
+        options.error_body = self.error_body.as_deref().map(text_or_file).transpose()?;
+        options.has_match_option = !self.patterns.is_empty();
+        options.copies_in_all_faults = self.copies_in_all_faults();
 
-    /// Which contract the user asked for, if any.
-    ///
-    /// `keyed` is the default contract, but typing it makes a difference: only then does the mock of `--any-path`
-    /// accept a task field, as in `--key order_id`, in place of an idempotency key.
-    fn contract_choice(&self) -> ContractChoice {
-        match (&self.contract, &self.scenario) {
-            (None, None) => ContractChoice::Omitted,
-            (Some(contract), _) if matches!(contract.name.as_str(), "keyed" | KEYED_ANY_BODY) => ContractChoice::Keyed,
-            _ => ContractChoice::Other,
-        }
+        // `keyed` is the default contract, but typing it makes a difference: only then does the mock of `--any-path`
+        // accept a task field, as in `--key order_id`, in place of an idempotency key.
+        options.has_default_contract = self.contract.is_none() && self.scenario.is_none();
+        options.has_explicit_keyed_contract =
+            self.contract.as_ref().is_some_and(|contract| matches!(contract.name.as_str(), "keyed" | KEYED_ANY_BODY));
+        Ok(options)
     }
 
     /// The real service behind the lab. `None` without `--upstream`.
@@ -137,7 +125,7 @@ impl LabOptions {
             None => None,
         };
         // Faults strike only the writes. Other requests pass through.
-        Ok(Some(Upstream { address, struck: write_patterns, count, key: self.key.clone() }))
+        Ok(Some(Upstream { address, match_patterns: write_patterns, count, key: self.key.clone() }))
     }
 }
 

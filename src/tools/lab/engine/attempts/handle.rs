@@ -129,7 +129,7 @@ impl Drop for AttemptHandle {
 impl EngineState {
     /// How many tasks the client has. The user can state that, as with `--expect 2`, or a run without a fault shows it.
     fn task_count(&self) -> TaskCount {
-        match self.ledger_state.as_ref().and_then(|ledger_state| ledger_state.ledger.expectation()) {
+        match self.ledger().expectation() {
             Some(Expectation::Stated(1) | Expectation::FaultFree(1)) => TaskCount::One,
             Some(Expectation::Stated(2..) | Expectation::FaultFree(2..)) => TaskCount::Several,
             _ => TaskCount::Unknown,

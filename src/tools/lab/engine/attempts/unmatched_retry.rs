@@ -93,7 +93,7 @@ impl Engine {
 
     fn add_unmatched_write(&self, route: impl FnOnce() -> String) -> Option<PendingWrite> {
         let mut state = self.lock();
-        let id = state.ledger()?.add_unmatched_write(route)?;
+        let id = state.ledger_mut().add_unmatched_write(route)?;
         Some(PendingWrite { id, run_number: state.run_number })
     }
 
@@ -110,10 +110,8 @@ impl Engine {
 
     fn update_ledger_of_run(&self, run_number: u32, change: impl FnOnce(&mut Ledger)) {
         let mut state = self.lock();
-        if state.run_number == run_number
-            && let Some(ledger) = state.ledger()
-        {
-            change(ledger);
+        if state.run_number == run_number {
+            change(state.ledger_mut());
         }
     }
 }

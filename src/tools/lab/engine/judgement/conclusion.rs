@@ -32,8 +32,7 @@ impl EngineState {
             self.simulator.mark_unknown();
         }
 
-        // Only the deprecated `Engine::work_elsewhere` runs without a ledger.
-        let Some(ledger_state) = &mut self.ledger_state else { return self.simulator.finish(simulate_until) };
+        let ledger_state = &mut self.ledger_state;
         // The closure runs after the last delayed request has landed, and just before the trace ends. It stores the
         // facts, so that every later judgement of this run uses the same ones.
         self.simulator.finish_with(simulate_until, |simulator| {

@@ -79,10 +79,8 @@ impl EngineState {
             warnings.push(format!("Counting delayed a response by {delay}, and the client stopped waiting for it."));
         }
 
-        let uncounted_retry = self.ledger_state.as_ref().and_then(|state| {
-            let lookalike = state.ledger.uncounted_retry().map(|retry| retry.route.as_str());
-            lookalike.or_else(|| state.ledger.unmatched_route_with_open_payload())
-        });
+        let lookalike = self.ledger().uncounted_retry().map(|retry| retry.route.as_str());
+        let uncounted_retry = lookalike.or_else(|| self.ledger().unmatched_route_with_open_payload());
         if let Some(route) = uncounted_retry {
             warnings.push(format!("{route} is outside --match, and may have been a retry."));
         }
@@ -141,7 +139,7 @@ impl EngineState {
     fn unused_key_option_warning(&self, options: &Options) -> Option<String> {
         let name = options.key.as_ref()?;
         // The option has two uses, as in `--key order_id` and `--key X-Dedupe-Key`.
-        let has_found_operation_id = self.ledger_state.as_ref()?.ledger.has_named_task();
+        let has_found_operation_id = self.ledger().has_named_task();
         let has_found_idempotency_key = self.current_run.key_places.has_place_named(name);
         if has_found_operation_id || has_found_idempotency_key || self.simulator.calls() == 0 {
             return None;
@@ -192,8 +190,7 @@ fn list_first_few(descriptions: &[String]) -> Option<String> {
 }
 
 fn several_kinds_warning(options: &Options) -> String {
-    let remedy =
-        if options.match_option.is_passed() { "narrow --match to the write" } else { "select the write with --match" };
+    let remedy = if options.has_match_option { "narrow --match to the write" } else { "select the write with --match" };
     format!("{SEVERAL_KINDS} If one is a login or a query, {remedy}.")
 }
 
@@ -250,7 +247,7 @@ pub(in crate::lab::engine) fn doubt_warning(doubt: Doubt, options: &Options) -> 
             "The responses report more writes than were counted. Check that --count covers every row; if the service \
              writes in the background, raise --settle."
         }
-        Doubt::UncountedWrite if options.match_option.is_passed() => {
+        Doubt::UncountedWrite if options.has_match_option => {
             "A write that never changed the count may have been lost or repeated. Widen the count to cover it, or narrow \
              --match to exclude it."
         }

@@ -9,8 +9,7 @@
 //! 4. The call goes to the simulator, which injects the fault and records the trace.
 //! 5. The client is stored as a [`Waiter`], until the simulator delivers or loses its response.
 //!
-//! Steps 2 and 3 use the lab's own `Ledger`, which tracks the calls and their tasks as well as the effects. Only a
-//! deprecated mode runs without it.
+//! Steps 2 and 3 use the lab's own `Ledger`, which tracks the calls and their tasks as well as the effects.
 
 use retryscope_core::internal::live::declare_next_write;
 use retryscope_core::model::AgentId;
@@ -61,23 +60,17 @@ impl EngineState {
         if self.is_payment_mock() {
             // The mock payment API echoes the arguments, and the client must get its real values back. So the originals
             // are stored outside the trace. If that store is full, the call is refused.
-            self.current_run.secrets.mask_payment(call).inspect_err(|_| self.record_refused_write())?;
+            self.current_run.secrets.mask_payment(call).inspect_err(|_| self.ledger_mut().record_refused_write())?;
         } else {
             self.current_run.secrets.mask_call(call);
         }
 
         // The simulator holds a limited number of calls and keys. An operation ID counts as a key.
         if !self.simulator.accepts(call.key_or_operation_id.as_deref()) {
-            self.record_refused_write();
+            self.ledger_mut().record_refused_write();
             return Err(Full);
         }
         Ok(())
-    }
-
-    fn record_refused_write(&mut self) {
-        if let Some(ledger) = self.ledger() {
-            ledger.record_refused_write();
-        }
     }
 
     fn record_for_report(&mut self, call: &mut Call) {
@@ -98,18 +91,17 @@ impl EngineState {
     /// Step 2: tells the simulator whether this call gets the fault, which should not be wasted on a request such as a
     /// login.
     fn aim_fault(&mut self, call: &Call) {
-        let Some(ledger_state) = &self.ledger_state else { return };
         // A fault that is planned for other calls, such as calls 2 and 3, is injected as written.
         if aim::is_fault_meant_for_first_write(&self.setup) {
             let write_detection = self.write_detection();
-            let ledger = &ledger_state.ledger;
+            let ledger = &self.ledger_state.ledger;
             self.current_run.fault_aim.before_call(&call.identity, write_detection, ledger, &mut self.simulator);
         }
     }
 
     /// Step 3: finds the call's task by its `identity`: the caller, route, key and payload.
     fn assign_task(&mut self, call: &Call) {
-        let Some(ledger) = self.ledger() else { return };
+        let ledger = self.ledger_mut();
         let task = ledger.add_call(&call.identity);
         ledger.keep_values_while_open(task, &call.values);
         // The simulator needs the task in order to mark a duplicate in the trace.

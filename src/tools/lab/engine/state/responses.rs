@@ -102,8 +102,7 @@ impl EngineState {
     fn record_call_result(&mut self, call: u32, simulated: Response) {
         // A run is closed once its client has finished. A success after that comes too late for the client to see.
         let succeeded = matches!(simulated, Response::Success { .. }) && !self.current_run.is_closed;
-        // This is the lab's own list of calls and effects. Only a deprecated mode runs without it.
-        let Some(ledger) = self.ledger() else { return };
+        let ledger = self.ledger_mut();
         if matches!(simulated, Response::Refused(_)) {
             ledger.reject_call(call_index(call));
         } else {

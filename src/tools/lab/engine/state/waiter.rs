@@ -46,9 +46,7 @@ impl Waiter {
 impl EngineState {
     /// Records how a call ended for its client. Only the first ending counts.
     pub(super) fn end_call(&mut self, call: u32, succeeded: bool) {
-        if let Some(ledger_state) = &mut self.ledger_state {
-            ledger_state.ledger.end_call(call_index(call), succeeded);
-        }
+        self.ledger_mut().end_call(call_index(call), succeeded);
     }
 
     pub(in crate::lab::engine) fn end_call_without_success(&mut self, call: u32) {

@@ -9,7 +9,6 @@ use retryscope_core::model::SimDuration;
 
 use super::context::{AdviceContext, ServiceKind};
 use super::paragraph;
-use crate::lab::config::options::MatchOption;
 use crate::lab::engine::{LossMode, TestShortfall};
 
 const INCLUDE_NONE: &str = "Use --faults and include none, so that the lab learns which request writes.";
@@ -20,10 +19,10 @@ impl AdviceContext<'_> {
         if matches!(self.service, ServiceKind::PaymentMock) {
             return "";
         }
-        match self.options.match_option {
-            MatchOption::Omitted => "If the write is not a POST, select it with --match.",
-            // `NoCommandLine` means that the lab is used as a library, whose caller may also have selected requests.
-            MatchOption::Passed | MatchOption::NoCommandLine => "Check --match.",
+        if self.options.has_match_option {
+            "Check --match."
+        } else {
+            "If the write is not a POST, select it with --match."
         }
     }
 
@@ -56,7 +55,7 @@ impl AdviceContext<'_> {
     }
 
     fn narrow_match_hint(&self) -> String {
-        let step = if self.options.match_option.is_passed() {
+        let step = if self.options.has_match_option {
             "Narrow --match to the write, by its path or by text in its body."
         } else {
             "Select the write with --match."
@@ -76,7 +75,7 @@ impl AdviceContext<'_> {
         if self.has_fault_free_run {
             // That run has not helped, so only `--match` is left.
             self.narrow_match_hint()
-        } else if self.options.match_option.is_passed() {
+        } else if self.options.has_match_option {
             INCLUDE_NONE.to_owned()
         } else {
             format!("{INCLUDE_NONE} Or select the write with --match.")
@@ -96,7 +95,7 @@ impl AdviceContext<'_> {
 
     /// For a run that ended before the request that was to get the fault.
     pub(super) const fn inject_sooner_hint(&self) -> &'static str {
-        if self.options.match_option.is_passed() {
+        if self.options.has_match_option {
             "Lower --every or the scenario's call number, raise --probability, or check that --match fits the write."
         } else {
             "Lower --every or the scenario's call number, raise --probability, or select the write with --match."

@@ -49,9 +49,8 @@ impl RunSummary {
         }
     }
 
-    /// How the lab knows the tasks and the effects, in words. `None` without evidence, or without any request.
+    /// How the lab knows the tasks and the effects, in words. `None` if there was no request.
     pub fn evidence_text(&self) -> Option<String> {
-        let sources = self.evidence?;
         if self.result.attempts == 0 {
             return None;
         }
@@ -61,10 +60,10 @@ impl RunSummary {
             Some(ExpectedEffects { effects, source: ExpectationSource::FaultFreeRun }) => {
                 format!("{} in the fault-free run", counted(effects, "effect"))
             }
-            None if sources.tasks == Source::Observed => "tasks identified by key".to_owned(),
+            None if self.evidence.tasks == Source::Observed => "tasks identified by key".to_owned(),
             None => "tasks inferred from requests".to_owned(),
         };
-        let effects = if sources.effects == Source::Observed { "counted" } else { "inferred from responses" };
+        let effects = if self.evidence.effects == Source::Observed { "counted" } else { "inferred from responses" };
         let has_at_most_once_option = self.passes_at_most_once.is_some();
         let rule = if has_at_most_once_option { ", judged by --at-most-once" } else { "" };
         Some(format!("{expectation_basis}, effects {effects}{rule}"))
