@@ -130,7 +130,30 @@ impl Report {
                 notes.push(format!("{check}: {note}"));
             }
         }
+        notes.extend(self.assumption_about_errors(contract));
         notes.iter().map(|note| Text::new(note)).collect()
+    }
+
+    /// A hang-up or a restart can decide when the key is recorded. The simulator applies that setting to a handler's
+    /// error too, which is an assumption unless `after-error` did the same harm.
+    fn assumption_about_errors(&self, contract: &Contract) -> Option<String> {
+        let (defect, setting) = harm_of_error(contract)?;
+        if self.found_defect(Check::AfterError, defect) {
+            return None;
+        }
+        Some(format!(
+            "{}: no {defect} was seen; {setting} is assumed to apply to a handler's error too",
+            Check::AfterError
+        ))
+    }
+}
+
+/// The harm that the contract's recording of keys lets a handler's error do, and the setting that causes it.
+const fn harm_of_error(contract: &Contract) -> Option<(Defect, &'static str)> {
+    match (contract.recorded, contract.unfinished) {
+        (KeyRecording::After, _) => Some((Defect::Duplicate, r#""recorded": "after""#)),
+        (KeyRecording::Before, UnfinishedKey::Success) => Some((Defect::LostWrite, r#""unfinished": "success""#)),
+        _ => None,
     }
 }
 
@@ -140,6 +163,7 @@ fn assumption(check: Check, finding: &Finding, contract: &Contract) -> Option<&'
         return Some(match check {
             Check::Replay => "not measured; keys are assumed to be ignored",
             Check::Concurrent => "not measured; simultaneous copies are assumed to both run",
+            Check::AfterError if harm_of_error(contract).is_some() => "not measured",
             _ => "not measured; assumed to pass",
         });
     }
@@ -152,6 +176,13 @@ fn assumption(check: Check, finding: &Finding, contract: &Contract) -> Option<&'
 
     // A check that passed, or only warned, needs no assumption.
     let defect = finding.defect?;
+    let is_simulated_as_error = check == Check::AfterError
+        && contract.stores != StoredOutcomes::Everything
+        && harm_of_error(contract).is_some_and(|(harm, _)| harm == defect);
+    if is_simulated_as_error {
+        return None;
+    }
+
     let is_like_crash = matches!(check, Check::Disconnect | Check::AfterError | Check::Restart)
         && matches!(defect, Defect::Duplicate | Defect::LostWrite | Defect::StuckKey);
     // A simulated crash does such harm only if the contract records the key before or after the effect.

@@ -35,7 +35,8 @@ const NEEDS_COUNT: &str =
     "the responses do not show how many effects there were; pass --count, --count-command or --count-tool";
 const SUCCESS_NOT_COUNTED: &str = "a successful request did not raise the count; put {{unique}} in --data, use a --count that is not \
                          paginated, or raise --settle";
-const DUPLICATES_UNTESTED: &str = "the key is not stuck, but duplicates were not tested: that needs a count";
+const DUPLICATES_UNTESTED: &str = "the key is not stuck, but nothing shows whether the retry wrote again; pass \
+                         --count, --count-command or --count-tool";
 const COUNT_NEVER_ROSE: &str = "the first write did not raise the count; check --count, or raise --settle";
 const NOISY_COUNT: &str = "the count changed on its own; stop other writers, or raise --settle";
 pub(super) const RATE_LIMITED: &str =
@@ -69,11 +70,20 @@ pub(super) struct Finding {
     pub(super) cause_shown_by_trial: Option<Cause>,
     /// Which of the check's trials led to this finding.
     pub(super) trial_index: usize,
+    /// Whether the trial went as planned, and is unknown only because a duplicate would not have shown.
+    lacks_only_count: bool,
 }
 
 impl Finding {
     pub(super) fn new(status: Status, summary: impl Into<String>) -> Self {
-        Self { status, summary: summary.into(), defect: None, cause_shown_by_trial: None, trial_index: 0 }
+        Self {
+            status,
+            summary: summary.into(),
+            defect: None,
+            cause_shown_by_trial: None,
+            trial_index: 0,
+            lacks_only_count: false,
+        }
     }
 
     /// Only a defect has a cause, so any other finding stays as it is.
@@ -92,6 +102,11 @@ fn warn(summary: impl Into<String>) -> Finding {
 
 fn unknown(summary: impl Into<String>) -> Finding {
     Finding::new(Status::Unknown, summary)
+}
+
+/// The probe has no result of the first request to compare with, and the retry is not marked as a replay.
+fn duplicates_untested() -> Finding {
+    Finding { lacks_only_count: true, ..unknown(DUPLICATES_UNTESTED) }
 }
 
 fn fail(defect: Defect, summary: impl Into<String>) -> Finding {
@@ -122,9 +137,17 @@ pub(super) fn finding_of(check: Check, observations: &Observations) -> Finding {
     }
 }
 
-/// The most severe finding among a check's trials. A running check uses it to decide whether to send further trials.
+/// The most severe finding among a check's trials.
 pub(super) fn worst_finding(check: Check, observations: &Observations) -> Finding {
     judge_trials(check, observations, |trial| observations.counted_effects(trial))
+}
+
+/// Whether a running check should send no further trials, because one has failed or could not be judged.
+///
+/// A trial that only lacks a count does not stop the check, because the next one may still find a stuck key.
+pub(super) fn should_stop(check: Check, observations: &Observations) -> bool {
+    let findings = trial_findings(check, observations, |trial| observations.counted_effects(trial));
+    findings.iter().any(|finding| finding.status.is_fail_or_unknown() && !finding.lacks_only_count)
 }
 
 /// Whether the responses alone prove a defect.
@@ -161,9 +184,23 @@ pub(super) fn suspect_key_position(trial: &Trial, observations: &Observations) -
 }
 
 fn judge_trials(check: Check, observations: &Observations, effects_of: impl Fn(&Trial) -> Option<u64>) -> Finding {
+    let mut worst = Finding::new(Status::Skipped, "not run");
+    for finding in trial_findings(check, observations, effects_of) {
+        if finding.status > worst.status {
+            worst = finding;
+        }
+    }
+    worst
+}
+
+fn trial_findings(
+    check: Check,
+    observations: &Observations,
+    effects_of: impl Fn(&Trial) -> Option<u64>,
+) -> Vec<Finding> {
     let trials = observations.trials_of(check);
     let comparison = &observations.learn_comparison();
-    let mut worst = Finding::new(Status::Skipped, "not run");
+    let mut findings = Vec::new();
     for (index, trial) in trials.iter().enumerate() {
         // A control gets no finding of its own. It is evidence for the trial before it.
         if trial.first().role == Role::Control {
@@ -173,11 +210,9 @@ fn judge_trials(check: Check, observations: &Observations, effects_of: impl Fn(&
         // If a trial has a control, that is the next trial. Checks without a control ignore this argument.
         let next_trial = trials.get(index + 1);
         let (Ok(finding) | Err(finding)) = judge.decide(check, next_trial);
-        if finding.status > worst.status {
-            worst = Finding { trial_index: index, ..finding };
-        }
+        findings.push(Finding { trial_index: index, ..finding });
     }
-    worst
+    findings
 }
 
 /// One trial under judgement.

@@ -65,7 +65,7 @@ pub struct Options {
     /// Count with a request, such as "GET /orders"
     ///
     /// It must return a JSON list or number, and is sent with the --header values. Without a count, only responses are
-    /// compared. "@FILE" reads the request from a file.
+    /// compared, so disconnect and after-error are unknown unless replays are marked. "@FILE" reads the request from a file.
     #[arg(long, value_name = "REQUEST", help_heading = COUNTING)]
     pub count: Option<String>,
     /// Count with a shell command that prints a number

@@ -55,6 +55,8 @@ pub(super) struct Reply {
     pub(super) is_marked_replay: bool,
     /// Whether the body has words such as "in progress".
     pub(super) says_in_progress: bool,
+    /// Whether the body says that the work is done or the key is used, and does not blame a changed payload.
+    pub(super) says_already_done: bool,
     /// For a refusal: whether it may mean that the first request is still running, even without saying so.
     ///
     /// The IETF `Idempotency-Key` draft gives that meaning to a 409. An MCP tool has no such status, so any of its
@@ -107,6 +109,7 @@ impl Reply {
             is_tool_result,
             is_marked_replay: has_replay_header || has_replay_meta,
             says_in_progress: reader::says_in_progress(normalised.text()),
+            says_already_done: says_already_done(normalised.text()),
             may_mean_in_progress: (status == 409 || is_tool_result) && !reader::reports_completion(normalised.text()),
             retry_after: retry_after(response.headers()),
             location: location_without_query.map(|location| redactor.redact_text(location)),
@@ -274,6 +277,17 @@ fn failure_reason(response: RawResponse<'_>, request: &Request) -> FailureReason
     }
     // An MCP server may send a 200 without any JSON-RPC response. That call has failed, although it shows no error.
     if classification.kind == ResponseKind::Success { FailureReason::OtherError } else { classification.reason }
+}
+
+/// True for "key already used", and false for "key already used with a different payload".
+fn says_already_done(body: &str) -> bool {
+    const NAMES_REPEAT: [&str; 2] = ["already", "duplicate"];
+    const BLAMES_PAYLOAD: [&str; 7] =
+        ["differ", "mismatch", "not match", "changed", "for another", "with another", "only be used"];
+
+    let text = body.to_lowercase();
+    let has_any = |phrases: &[&str]| phrases.iter().any(|phrase| text.contains(phrase));
+    (reader::reports_completion(body) || has_any(&NAMES_REPEAT)) && !has_any(&BLAMES_PAYLOAD)
 }
 
 fn location(headers: &HeaderMap) -> Option<&str> {

@@ -207,9 +207,17 @@ fn writes_that_overwrite_each_other_are_named_without_advice_to_pin_a_key() {
 fn a_retry_that_is_refused_like_a_changed_payload_is_not_blamed_on_a_lock() {
     let options = [r#"--other-data={"item":"lamp"}"#, &skip_slow("")];
     let check = probe(&Service::start(&[Quirk::FingerprintsTime]), &[DATA, &options]).check("replay");
-    let summary = check["summary"].to_string();
-    assert_eq!(check["status"], "warn", "{check}");
-    assert!(summary.contains("exactly as a changed payload") && !summary.contains("lock"), "{summary}");
+    assert_eq!(check["defect"], "retry-fails", "{check}");
+    assert!(check["cause"].to_string().contains("fingerprint includes a value that changes"), "{check}");
+}
+
+#[test]
+fn the_fix_for_a_stuck_key_does_not_release_a_key_that_had_an_effect() {
+    let service = Service::start(&[Quirk::StuckOnError, Quirk::WritesBeforeError]);
+
+    let check = probe(&service, &[DATA, COUNT, OPTIONAL, &[&skip_slow("")]]).check("after-error");
+
+    assert!(check["fix"].to_string().contains("release the key only if nothing took effect"), "{check}");
 }
 
 #[test]

@@ -76,8 +76,7 @@ fn no_defect_passes_its_check_with_weaker_evidence() {
         assert_eq!(status(&opaque, COUNT), "fail", "{defect:?}");
         assert_ne!(status(&opaque, &[]), "pass", "{defect:?}");
         let by_ids = match check {
-            "disconnect" | "after-error" => "warn",
-            "new-key" => "unknown",
+            "disconnect" | "after-error" | "new-key" => "unknown",
             _ => "fail",
         };
         assert_eq!(status(&[defect, Quirk::NoReplayMarker], &[]), by_ids, "{defect:?}");
@@ -235,11 +234,74 @@ fn a_leak_is_found_without_an_id_or_a_shared_count() {
 }
 
 #[test]
-fn a_correct_service_passes_without_a_count() {
-    in_parallel(quick_cases(2, [&[][..], &[Quirk::NoReplayMarker], &[Quirk::RefusesRepeats]]), |quirks| {
-        let run = probe(&Service::start(quirks), &[DATA, OPTIONAL, skip_slowest()]);
+fn a_correct_service_passes_without_a_count_if_it_shows_its_replays() {
+    let cases = [&[Quirk::StoresErrors][..], &[Quirk::StoresErrors, Quirk::WaitsForLock]];
+    in_parallel(quick_cases(1, cases), |quirks| {
+        let run = probe(&Service::start(quirks), &[DATA, OPTIONAL, &[&skip_slow("disconnect")]]);
+
         assert_eq!(run.code, 0, "{quirks:?}\n{}", run.summary());
         assert_eq!(run.json()["evidence"], "responses");
+    });
+}
+
+#[test]
+fn an_interrupted_request_needs_a_count_or_a_replay_marker() {
+    let cases = [
+        (&[Quirk::NoReplayMarker][..], "disconnect after-error"),
+        // The key is released, so the retry runs the failing handler again.
+        (&[], "after-error"),
+        (&[Quirk::RefusesRepeats], "after-error"),
+    ];
+    in_parallel(quick_cases(1, cases), |(quirks, unknown)| {
+        let options = [DATA, OPTIONAL, &["--skip=concurrent"]].concat();
+
+        let uncounted = probe(&Service::start(quirks), &[&options]);
+        let counted = probe(&Service::start(quirks), &[&options, COUNT]);
+
+        assert_eq!((uncounted.code, &*uncounted.with_status("unknown")), (1, unknown), "{}", uncounted.summary());
+        for check in unknown.split(' ') {
+            assert!(uncounted.check(check)["summary"].to_string().contains("pass --count"), "{}", uncounted.summary());
+        }
+        assert_eq!(uncounted.check("history")["status"], "warn", "{}", uncounted.summary());
+        assert_eq!(counted.code, 0, "{}", counted.summary());
+    });
+}
+
+#[test]
+fn a_hang_up_that_needs_a_count_does_not_end_the_check() {
+    let service = Service::start(&[Quirk::NoReplayMarker]);
+
+    let check = probe(&service, &[DATA, &[&skip_slow("disconnect")]]).check("disconnect");
+
+    // The request that breaks off in its body is the last trial.
+    assert!(check["trials"].to_string().contains("truncated"), "{check}");
+}
+
+#[test]
+fn an_identical_retry_must_not_be_refused_as_a_changed_request() {
+    struct Case {
+        refusal: Quirk,
+        options: &'static [&'static str],
+        status: &'static str,
+    }
+    const OTHER_DATA: &[&str] = &[r#"--other-data={"item":"lamp"}"#];
+    let case = |code, message, options, status| Case { refusal: Quirk::RefusesUsedKey(code, message), options, status };
+    let cases = [
+        case(422, "the payload does not match", &[], "fail"),
+        case(422, "the key was already used with a different payload", &[], "fail"),
+        case(400, "keys can only be used with the same parameters", OTHER_DATA, "fail"),
+        case(400, "bad request", OTHER_DATA, "fail"),
+        case(400, "bad request", &[], "warn"),
+        case(409, "the key was already used with a different payload", OTHER_DATA, "warn"),
+        case(422, "the key is already used", OTHER_DATA, "warn"),
+        case(422, "the order was already placed, so do not retry", &[], "warn"),
+        case(422, "$ORIGINAL", &[], "warn"),
+    ];
+    in_parallel(cases, |Case { refusal, options, status }| {
+        let run = probe(&Service::start(&[refusal]), &[DATA, COUNT, options, &[&skip_slow("")]]);
+
+        assert_eq!(run.check("replay")["status"], status, "{refusal:?}\n{}", run.summary());
+        assert_eq!(run.code, i32::from(status == "fail"), "{refusal:?}\n{}", run.summary());
     });
 }
 

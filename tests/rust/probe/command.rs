@@ -181,3 +181,23 @@ fn explore_injects_the_crash_that_the_scenario_announces() {
         assert_eq!(run.json()["counterexample"]["trigger"] == "service-crash", has_crash, "{run:?}");
     }
 }
+
+#[test]
+fn the_scenario_says_if_a_duplicate_after_an_error_is_only_assumed() {
+    let cases = [
+        (Quirk::KeysInMemory, "--skip=history,disconnect", true),
+        (Quirk::KeysInMemory, "--skip=history,disconnect,after-error", true),
+        (Quirk::WritesBeforeError, "--skip=history,disconnect", false),
+    ];
+    in_parallel(cases, |(quirk, skip, is_assumed)| {
+        let service = Service::start(&[quirk]);
+
+        probe(&service, &[DATA, COUNT, OPTIONAL, &[skip, "--scenario-out=contract.json"]]);
+
+        let scenario: Value = serde_json::from_slice(&fs::read(service.dir.join("contract.json")).unwrap()).unwrap();
+        let unsaid = scenario["contract"]["source"]["unsaid"].to_string();
+        assert_eq!(scenario["contract"]["recorded"], "after", "{scenario}");
+        assert_eq!(unsaid.contains("after-error: no duplicate was seen"), is_assumed, "{unsaid}");
+        assert!(!unsaid.contains("after-error: not measured; assumed to pass"), "{unsaid}");
+    });
+}

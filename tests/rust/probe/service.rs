@@ -69,6 +69,8 @@ pub(crate) enum Quirk {
     FingerprintsTime,
     /// Answers every completed repeat with a 409 that has this message.
     Conflict(&'static str),
+    /// Answers every repeat with this error, whether or not its body has changed. `$ORIGINAL` quotes the result.
+    RefusesUsedKey(u16, &'static str),
     RequiresKey,
     WaitsForLock,
     LockIs500,
@@ -439,6 +441,15 @@ impl Service {
                 return None;
             };
             drop(keys);
+            for quirk in &self.quirks {
+                if let (Quirk::RefusesUsedKey(status, message), Some(stored)) = (quirk, &known.response) {
+                    let mut refusal = error(*status, message);
+                    if *message == "$ORIGINAL" {
+                        refusal.body = json!({ "original": stored.body });
+                    }
+                    return Some(refusal);
+                }
+            }
             let differs = known.fingerprint != entry.fingerprint || self.has(Quirk::FingerprintsTime);
             if differs && !self.has(Quirk::IgnoresBody) {
                 return Some(error(422, "the key was used for another request"));

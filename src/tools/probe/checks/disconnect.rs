@@ -11,11 +11,11 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 use super::TIME_TO_STORE_RESPONSE;
-use crate::probe::Check;
 use crate::probe::catalog::{DISCONNECT_WAITS_MAX, HANG_UP_PERCENTS_RETRIED_AT_ONCE, HANG_UP_PERCENTS_RETRIED_LATER};
 use crate::probe::runner::{POLL_INTERVAL, Runner};
 use crate::probe::transport::SendMode;
 use crate::probe::trial::{Role, Trial};
+use crate::probe::{Check, judge};
 
 /// A short margin in which the service can read a request, or finish its handler.
 const REACTION_TIME: Duration = POLL_INTERVAL;
@@ -58,11 +58,11 @@ impl Runner<'_> {
             }
 
             let coverage = self.hang_up_and_retry(hang_up).await;
-            if coverage == Coverage::MaybeRateLimited && !self.has_failed_or_is_unknown(Check::Disconnect) {
+            if coverage == Coverage::MaybeRateLimited && !judge::should_stop(Check::Disconnect, &self.observations) {
                 // The trial may have tested nothing, so repeat it once.
                 self.hang_up_and_retry(hang_up).await;
             }
-            if self.has_failed_or_is_unknown(Check::Disconnect) {
+            if judge::should_stop(Check::Disconnect, &self.observations) {
                 return;
             }
         }

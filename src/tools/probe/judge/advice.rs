@@ -36,6 +36,7 @@ pub(in crate::probe) enum Cause {
     ReplayDeletesKey,
     ResponseNeverStored,
     ResponseIncomplete,
+    RetryTakenForChange,
     ClaimNotAtomic,
     ClaimNotAtomicOrRefusalFreesKey,
     GapInLock,
@@ -129,6 +130,10 @@ impl Cause {
             Self::ReplayDeletesKey => "The key is forgotten after it has been replayed.",
             Self::ResponseNeverStored => "The key is locked, but the response is never stored in place of the lock.",
             Self::ResponseIncomplete => "The service detects the repeat, but has not stored the whole response.",
+            Self::RetryTakenForChange => {
+                "The payload's fingerprint includes a value that changes, such as a time or a generated id, or every \
+                 repeat is refused without a comparison."
+            }
             Self::ClaimNotAtomic => {
                 "The key is checked and claimed in separate steps, so simultaneous requests all pass the check."
             }
@@ -184,6 +189,9 @@ impl Cause {
             Self::ResponseIncomplete => {
                 "Store the status, body and Location with the key, and return them to every retry."
             }
+            Self::RetryTakenForChange => {
+                "Fingerprint the body as it arrived, and return the stored response if the fingerprints are equal."
+            }
             Self::ClaimNotAtomic => {
                 "Claim the key atomically before the handler (a unique index, or SET NX) in a store that all workers \
                  share, and refuse copies while it is held."
@@ -199,7 +207,8 @@ impl Cause {
                 "Hold the key until the handler ends, and store the response even if the client has gone."
             }
             Self::LockNotReleased => {
-                "Release the key in a finally block, and let the lock expire. If it does expire, raise --lock-wait."
+                "In a finally block, release the key only if nothing took effect. Otherwise store the error or the \
+                 response, and replay it. If your lock expires by itself, raise --lock-wait."
             }
             Self::IncompleteBody => {
                 "Read the whole body before claiming the key, and store nothing if it is incomplete."

@@ -11,8 +11,9 @@
 //! | "409, already done" | 0 | Fail: the key is stuck, because it counts as used although nothing was written. |
 //! | The same 500, as a replay | 0 | Warning: no retry can ever succeed. |
 //! | A 500 with another message | 0 | Warning: that message could report a lock. |
+//! | Anything else without a replay marker | No count | Unknown: the retry may have written again. |
 
-use super::{DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, unknown, warn};
+use super::{Defect, Finding, Judge, RuleResult, duplicates_untested, fail, pass, unknown, warn};
 use crate::probe::trial::{Exchange, ExchangeResult};
 
 /// How the retry of the failed request ended.
@@ -56,7 +57,7 @@ impl Judge<'_> {
             (RetryOutcome::Succeeded, Some(0)) => fail(Defect::LostWrite, "the retry succeeded, with no effect"),
             (RetryOutcome::FailedAgain | RetryOutcome::FailedDifferently, _)
             | (RetryOutcome::Succeeded | RetryOutcome::RefusedAsDone, None | Some(1..)) => {
-                self.pass_or_warn_after_error(outcome)
+                self.finding_without_harm(outcome)
             }
         })
     }
@@ -80,13 +81,13 @@ impl Judge<'_> {
         }
     }
 
-    /// No harm was found. Warns if the trial proved too little, or if no retry can ever succeed.
-    fn pass_or_warn_after_error(&self, outcome: RetryOutcome) -> Finding {
+    /// No harm was found. That is a pass, unless the trial proved too little, or no retry can ever succeed.
+    fn finding_without_harm(&self, outcome: RetryOutcome) -> Finding {
         let first = self.trial.first();
         let retry = self.trial.last();
         // Without a count, only a header such as `Idempotent-Replayed` shows that the retry did not write again.
         if self.counted_effects.is_none() && !retry.is_marked_replay() {
-            return warn(DUPLICATES_UNTESTED);
+            return duplicates_untested();
         }
         if outcome == RetryOutcome::FailedDifferently {
             return warn("no duplicate, but the retry got a different error; check that it is not a lock");

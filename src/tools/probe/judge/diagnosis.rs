@@ -141,7 +141,12 @@ impl Diagnosis<'_> {
     }
 
     fn plain_retry_fails_like(&self, defect: Defect) -> bool {
-        match self.findings[&Check::Replay].defect {
+        let replay = &self.findings[&Check::Replay];
+        // A refusal as a changed request is a final answer, so it does not explain a key that stays locked.
+        if replay.cause_shown_by_trial == Some(Cause::RetryTakenForChange) {
+            return defect == Defect::RetryFails;
+        }
+        match replay.defect {
             // Either way, the retry gets no result.
             Some(Defect::StuckKey | Defect::RetryFails) => matches!(defect, Defect::StuckKey | Defect::RetryFails),
             replay_defect => replay_defect == Some(defect),

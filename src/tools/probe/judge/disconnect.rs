@@ -3,7 +3,7 @@
 //!
 //! The last retry must get a [final answer](crate::probe::judge).
 
-use super::{Cause, DUPLICATES_UNTESTED, Defect, Finding, Judge, RuleResult, fail, pass, warn};
+use super::{Cause, Defect, Finding, Judge, RuleResult, duplicates_untested, fail, pass, warn};
 use crate::probe::trial::{Exchange, Role};
 
 impl Judge<'_> {
@@ -62,7 +62,7 @@ impl Judge<'_> {
             }
             // The first request was sent in full, so both it and the retry may have run. The probe never saw the first
             // response, so only a count or a header such as `Idempotent-Replayed` could rule that out.
-            None if was_sent_in_full && !has_marked_replay => warn(DUPLICATES_UNTESTED),
+            None if was_sent_in_full && !has_marked_replay => duplicates_untested(),
             // One effect was counted. Or, without a count, the first request was truncated or a replay was marked.
             Some(1..) | None => pass("1 effect after each hang-up, and the key was not stuck"),
         })

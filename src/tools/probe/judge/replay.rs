@@ -7,9 +7,10 @@
 //! | "201, order 8" | Fail: a duplicate |
 //! | "409, already done" | Warning: the retry is safe, but is refused instead of replayed. |
 //! | "409, in progress" | Fail: the service locked the key for the first request, and never released it. |
-//! | A bare 409 | It could mean either of the last two. Unknown, unless `lock_suspicion` reduces that to a warning. |
+//! | "422, the payload differs" | Fail: the client takes its finished order for a mistake of its own. |
+//! | A bare 409 | It could mean "already done" or "in progress". Unknown, unless `lock_suspicion` reduces that to a warning. |
 
-use super::{Cause, Defect, Finding, Judge, RuleResult, pass, unknown, warn};
+use super::{Cause, Defect, Finding, Judge, RuleResult, fail, pass, unknown, warn};
 use crate::probe::Check;
 use crate::probe::reply::Reply;
 use crate::probe::trial::Exchange;
@@ -47,6 +48,12 @@ impl Judge<'_> {
     /// The service refuses the retry of a completed request instead of replaying its response.
     fn judge_refused_retry(&self, refusal: &Reply, original: &Reply) -> Finding {
         let status = refusal.describe_status();
+        if self.is_refused_as_changed_request(refusal, original) {
+            let summary =
+                format!("an identical retry of a completed request got {status}, as if its payload had changed");
+            return fail(Defect::RetryFails, summary).with_cause(Cause::RetryTakenForChange);
+        }
+
         // The `changed-body` check sends another payload under a used key, which is a real conflict. Some services
         // refuse an identical retry in the same words. That misleads a client, unless the refusal holds its order.
         let returns_finished_order = refusal.has_same_content(original);
@@ -71,6 +78,22 @@ impl Judge<'_> {
             LockSuspicion::Weak => warn(format!("{observed}; if that is a lock that expires, raise --lock-wait")),
             LockSuspicion::RuledOut => warn(observed),
         }
+    }
+
+    /// Whether `refusal` tells the client that its request is wrong, and gives no sign that the order exists.
+    fn is_refused_as_changed_request(&self, refusal: &Reply, original: &Reply) -> bool {
+        // Many services use 409 for every repeat, so that status does not blame the payload.
+        if refusal.status == Some(409) {
+            return false;
+        }
+        let has_original_result = refusal.has_same_content(original)
+            || refusal.contains_body_of(original)
+            || refusal.has_same_object_id(original);
+        if has_original_result || refusal.says_already_done {
+            return false;
+        }
+        // The IETF draft reserves 422 for a changed payload.
+        refusal.status == Some(422) || self.resembles_changed_body_refusal(refusal)
     }
 
     fn lock_suspicion(&self, refusal: &Reply, original: &Reply) -> LockSuspicion {
