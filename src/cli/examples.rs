@@ -124,11 +124,13 @@ Examples:
   retryscope lab --upstream http://localhost:3000 --count \"GET /orders\"
 
 The client can print completed, failed or unknown as its last line. Otherwise exit status 0 means completed, and any \
-other means failed.
+other means failed. A run fails if the client reports failed although its write took effect, so print unknown after a \
+timeout.
 
 Exit status: 0 if every run passes; 1 if one fails, or is unknown or untested; 2 for invalid \
-input, a client that cannot start or an unreachable upstream; 128+n after signal n. Without a client command, a \
-failed run gives 1 only with --expect, --strict or --at-most-once.
+input, a client that cannot start or an unreachable upstream; 128+n after signal n. Without a client command, only a \
+duplicate gives 1, and nothing does on the screen or under --mcp-stdio, unless you pass --expect, --strict or \
+--at-most-once.
 
 The man page explains each option in full: retryscope man | man -l -";
 

@@ -16,3 +16,4 @@ mod scripted;
 mod secrets;
 mod service;
 mod sockets;
+mod without_client;

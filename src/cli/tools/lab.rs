@@ -131,10 +131,15 @@ fn exit_status(
         return interrupted_status;
     }
 
-    // Without a client command, the verdict sets the exit status only on request, as with `--strict` or `--expect`.
+    // Without a client command, the user may only have tried some requests, so a missing effect or an unused fault
+    // proves nothing. Only a duplicate fails such a run, unless an option such as `--expect` asks for the full verdict.
     let has_client = !options.session.client.is_empty();
-    let is_judged = has_client || lab.engine.options().demands_verdict();
-    if is_judged && summary.failure(expected).is_some() { EXIT_FAILED } else { EXIT_OK }
+    let has_failed = if has_client || lab.engine.options().demands_verdict() {
+        summary.failure(expected).is_some()
+    } else {
+        summary.has_unexpected_duplicate(expected)
+    };
+    if has_failed { EXIT_FAILED } else { EXIT_OK }
 }
 
 /// Serves requests until the run ends, and prints each event as it happens.

@@ -215,8 +215,10 @@ fn start_run(engine: &Engine, fault: Option<Fault>) -> Value {
     if has_unread_result(engine) {
         // No test has read the previous run's result, so judge that run here. `settle` waits for its requests, which
         // also keeps a real service's late effects out of the next test's count.
-        let failure = unread_failure(engine, &engine.settle());
+        let summary = engine.settle();
+        let failure = unread_failure(engine, &summary);
         let mut suite = engine.lock_suite();
+        suite.has_earlier_unread_duplicate |= summary.is_duplicate();
         if suite.earlier_unread_failure.is_none() {
             suite.earlier_unread_failure = failure;
         }

@@ -5,6 +5,7 @@
 mod advice;
 mod at_most_once;
 mod coverage;
+mod reports;
 mod untested;
 
 use std::io::{Read as _, Write as _};

@@ -142,7 +142,7 @@ fn proxy_report(lab: &StdioLab, summary: &RunSummary, expected: Option<&Expect>)
         parts.push(format!("Evidence: {evidence}.\n"));
     }
     // This is a failure that counts only under `--strict`, such as a task that no fault touched.
-    if let Some(failure) = summary.strict_failure(expected) {
+    if let Some(failure) = summary.strict_failure() {
         parts.push(format!("Failed {failure}.\n"));
     }
     parts.push(executions_report(&lab.engine));

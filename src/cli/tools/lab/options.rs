@@ -7,6 +7,7 @@
 //! pay.js`. With `--mcp-stdio`, they start an MCP server instead.
 //!
 //! The verdict sets the exit status if there is a client command, or if an option such as `--expect` asks for that.
+//! Otherwise only a duplicate does.
 
 mod fault_list;
 mod setup;
@@ -59,7 +60,7 @@ pub struct LabOptions {
     /// This gives the most reliable verdict: with the mock or a count, the lab infers nothing about tasks. A bulk
     /// request that creates three orders counts as three effects.
     ///
-    /// With this option, the verdict sets the exit status even without a client command, as under --mcp-stdio.
+    /// With this option, any failed run gives exit status 1, even without a client command or under --mcp-stdio.
     #[arg(long, value_name = "N", value_parser = parse_effects, help_heading = MAIN)]
     expect: Option<NonZeroU32>,
     /// Forward to your service instead of the mock
@@ -180,12 +181,11 @@ pub struct LabOptions {
     /// show whether the write happened. It always waits longer than the slowest effect so far took to appear.
     #[arg(long, value_name = "TIME", requires = "counter", help_heading = VERDICT)]
     settle: Option<SimDuration>,
-    /// Also fail on an untested task or retry, or a wrong report
+    /// Also fail on an untested task or retry
     ///
-    /// Exit 1 if no fault touched a task, if a delay provoked no retry, or if the client reported a failure although
-    /// the task took effect.
+    /// Exit 1 if no fault touched a task, or if a delay provoked no retry.
     ///
-    /// With this option, the verdict sets the exit status even without a client command, as under --mcp-stdio.
+    /// With this option, any failed run gives exit status 1, even without a client command or under --mcp-stdio.
     #[arg(long, help_heading = VERDICT)]
     strict: bool,
     /// For APIs without keys: require at most one effect and a true report

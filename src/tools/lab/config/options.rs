@@ -34,7 +34,6 @@ pub struct Options {
     ///
     /// - No fault hit one of the client's tasks.
     /// - A delay was too short to make the client retry.
-    /// - The task took effect, but the client reported a failure.
     pub strict: bool,
     /// A fault may still be delaying a request when the run ends. If this is true, the lab waits for the full delay.
     /// Otherwise it sends the request to the upstream early, and warns the user.

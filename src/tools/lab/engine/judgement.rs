@@ -90,6 +90,8 @@ pub(crate) struct Judgement {
     pub has_reused_completed_key: bool,
 
     // How the client ended.
+    /// Whether the report "failed" comes only from the client's exit status.
+    pub has_failed_by_exit_status: bool,
     /// Whether the client has received a success for every task.
     pub has_success_for_every_task: bool,
     /// Whether the client's last request was answered with an error.
@@ -218,6 +220,7 @@ impl EngineState {
             harmful_count_delay: run.diagnostics.harmful_count_delay,
             key_places: run.key_places.clone(),
             key_refusal: run.key_refusal,
+            has_failed_by_exit_status: run.has_failed_by_exit_status,
             last_response_was_error: run.last_error_call.is_some_and(is_last_call),
             last_request_was_invalid: run.last_invalid_call.is_some_and(is_last_call),
             gave_up_before_response_was_due: run.call_abandoned_before_response_was_due.is_some_and(is_last_call),

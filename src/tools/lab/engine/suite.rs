@@ -22,6 +22,8 @@ pub(in crate::lab) struct Suite {
     pub has_tested: bool,
     /// The first failure among the runs whose result no test has read.
     pub earlier_unread_failure: Option<String>,
+    /// Whether one of those runs had a duplicate.
+    pub has_earlier_unread_duplicate: bool,
     /// The number of effects that the current test intends, if it has said so.
     pub expected_effects: Option<NonZeroU32>,
     /// Detects tests that use the lab at the same time.

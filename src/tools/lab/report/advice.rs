@@ -20,6 +20,7 @@ mod context;
 mod count_hints;
 mod fault_hints;
 mod key_hints;
+mod report_hints;
 
 use retryscope_core::internal::recipe;
 use retryscope_core::model::text::wrap;
@@ -111,11 +112,13 @@ impl Problem {
         let fix_commands = if let Fix::Commands(_, commands) = fix { commands } else { &[] };
         paragraphs.extend(context.repeated_id_hint(self));
         paragraphs.extend(context.error_body_hint(self).map(str::to_owned));
-        match fix {
-            Fix::Client(steps) => paragraphs.extend([steps, recipe::STARTER_HINT.to_owned()]),
-            Fix::Service(steps) => paragraphs.extend([steps, SEE_SERVICE_EXAMPLE.to_owned()]),
-            Fix::Other(steps) | Fix::Commands(steps, _) => paragraphs.push(steps),
-        }
+        let (steps, example) = match fix {
+            Fix::Client(steps) => (steps, recipe::STARTER_HINT),
+            Fix::Service(steps) => (steps, SEE_SERVICE_EXAMPLE),
+            Fix::Other(steps) | Fix::Commands(steps, _) => (steps, ""),
+        };
+        paragraphs.extend([steps, context.failed_report_hint(self), example.to_owned()]);
+        paragraphs.retain(|paragraph| !paragraph.is_empty());
         if context.protocol == Protocol::Mcp && self.could_guard_help() {
             paragraphs.push(USE_GUARD.to_owned());
         }
@@ -347,7 +350,7 @@ impl Problem {
             ),
             Self::SuccessUnseen => (
                 "The client takes a lost response, a 5xx status or a 409 for a failure, although the task took effect.",
-                Fix::client(&[context.pin_key_hint(), REPORT_UNKNOWN]),
+                Fix::client(&[REPORT_UNKNOWN, context.pin_key_hint()]),
             ),
             Self::AtMostOnceViolation(violation) => violation_advice(violation, context),
 
@@ -498,7 +501,7 @@ fn violation_advice(violation: AtMostOnceViolation, context: &AdviceContext<'_>)
         ),
         AtMostOnceViolation::FailedWithEffect => (
             "The client takes a timeout, a reset or a 5xx status for a failure, but none of them rules out an effect.",
-            Fix::client(&[REPORT_UNKNOWN, HOW_TO_REPORT]),
+            Fix::client(&[REPORT_UNKNOWN]),
         ),
         // Two effects may be two tasks that each ran once, or one task that ran twice while the other stayed undone.
         AtMostOnceViolation::IndistinguishableTasks => (

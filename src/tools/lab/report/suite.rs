@@ -20,6 +20,9 @@ pub(in crate::lab) const OVERLAP_MESSAGE: &str = "tests overlapped: one reset th
 #[derive(Clone, Debug, Serialize)]
 pub(in crate::lab) struct SuiteResult {
     pub(in crate::lab) failure: Option<String>,
+    /// Whether a run whose result no test has read had a duplicate.
+    #[serde(skip)]
+    pub(super) has_unread_duplicate: bool,
 }
 
 impl SuiteResult {
@@ -30,6 +33,8 @@ impl SuiteResult {
             return None;
         }
 
+        let has_unread_duplicate =
+            suite.has_earlier_unread_duplicate || (current.is_duplicate() && has_unread_result(engine));
         let failure = if suite.overlap_detector.is_detected() {
             Some(OVERLAP_MESSAGE.to_owned())
         } else if suite.command_succeeded == Some(false) {
@@ -43,7 +48,7 @@ impl SuiteResult {
         } else {
             None
         };
-        Some(Self { failure })
+        Some(Self { failure, has_unread_duplicate })
     }
 
     pub(in crate::lab) fn line(&self) -> String {

@@ -161,7 +161,7 @@ fn warnings(runs: &[RunSummary]) -> Vec<String> {
     for run in runs {
         invalid.add(run.result.refused.requests, &run.result.refused.why);
         // `--strict` fails a run for further reasons, such as a task that no fault touched.
-        let strict = run.strict_failure(NO_EXPECTED_OUTCOME).map(|failure| format!("Failed {failure}."));
+        let strict = run.strict_failure().map(|failure| format!("Failed {failure}."));
         for warning in run.result.notes.iter().map(ToString::to_string).chain(strict) {
             faults_by_warning.entry(warning).or_default().push(&run.result.fault);
         }

@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 use std::io::{self, BufRead, BufReader, Read, Write};
-use std::process::{ExitStatus, Stdio};
+use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
@@ -89,11 +89,12 @@ impl Child {
         Ok(Self { process, output: progress, output_ends })
     }
 
-    /// The report of a client that has exited. A last line such as `unknown` takes precedence over the exit status.
-    pub(crate) fn report(&mut self, status: ExitStatus) -> Report {
+    /// The report in the last line of a client that has exited, if there is one.
+    pub(crate) fn printed_report(&mut self) -> Option<Report> {
         self.output.wait_for_end(&self.output_ends);
-        let implied_report = if status.success() { Report::Completed } else { Report::Failed };
-        Report::named(&self.output.last_line.lock()).unwrap_or(implied_report)
+        let last_line = self.output.last_line.lock();
+        // A reason may follow, as in `unknown: escalate`. A line such as `failed: 0` is a tally, and no report.
+        if last_line.starts_with("unknown:") { Some(Report::UnknownEscalate) } else { Report::named(&last_line) }
     }
 
     /// The last line that the client has written so far, safe to show.

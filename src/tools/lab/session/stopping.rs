@@ -48,7 +48,10 @@ pub(super) fn stop_client(mut child: Child, engine: &Engine, lab: &LabAddress, k
     let client_end = if has_sent_report {
         ClientEnd::Finished
     } else if let Some(exit_status) = exit_status {
-        engine.report(child.report(exit_status));
+        match child.printed_report() {
+            Some(report) => engine.report(report),
+            None => engine.report_exit_status(exit_status),
+        }
         ClientEnd::Finished
     } else {
         // The client is still running. If it has sent a write, it might yet repeat it, so the verdict is unknown.

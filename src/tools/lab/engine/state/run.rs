@@ -67,6 +67,8 @@ pub(in crate::lab::engine) struct RunState {
     // For explaining the result in the report.
     /// The recent HTTP requests, with which each retry is compared.
     pub http_requests: RecentAttempts,
+    /// Whether the report "failed" comes only from the client's exit status.
+    pub has_failed_by_exit_status: bool,
     /// Whether the client has called an MCP tool.
     pub has_tool_call: bool,
     /// The headers and fields in which the client sent its idempotency keys.

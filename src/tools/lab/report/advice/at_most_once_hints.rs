@@ -5,8 +5,8 @@
 //!
 //! A hint that does not apply is empty, and is left out of the advice.
 
+use super::CHECK_RESENDERS;
 use super::context::{AdviceContext, ServiceKind};
-use super::{CHECK_RESENDERS, REPORT_UNKNOWN};
 
 impl AdviceContext<'_> {
     /// Follows advice about idempotency keys, in case the API does not support them.
@@ -17,11 +17,6 @@ impl AdviceContext<'_> {
         let test =
             self.missing_at_most_once_options().map(|options| format!(", and test with {options}")).unwrap_or_default();
         format!("If the API has no keys, do not resend: report unknown{test}.")
-    }
-
-    /// Tells the client to report unknown, unless it has done so.
-    pub(super) const fn report_unknown_hint(&self) -> &'static str {
-        if self.has_reported_unknown { "The client was right to report unknown." } else { REPORT_UNKNOWN }
     }
 
     /// Follows the advice to turn off retries and report unknown, and says how to test such a client.

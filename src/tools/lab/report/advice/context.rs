@@ -83,6 +83,10 @@ pub(in crate::lab::report) struct AdviceContext<'a> {
     pub(super) has_changed_retry: bool,
     pub(super) pinning: Pinning,
     pub(super) has_reported_unknown: bool,
+    /// Whether the client reported "failed", although each task took effect once.
+    pub(super) is_false_failure: bool,
+    /// Whether the report "failed" comes only from the client's exit status.
+    pub(super) has_failed_by_exit_status: bool,
     /// Whether the duplicate comes from a copy that the network made, and not from a retry.
     pub(super) is_duplicate_a_copy: bool,
     verdict: Option<Verdict>,
@@ -130,6 +134,8 @@ impl<'a> AdviceContext<'a> {
             has_changed_retry: matches!(judgement.retry_difference, Some(RetryDifference::Changed(_))),
             pinning: Pinning::of(judgement, result),
             has_reported_unknown: matches!(report, Some((_, Report::UnknownEscalate))),
+            is_false_failure: result.is_false_failure(),
+            has_failed_by_exit_status: judgement.has_failed_by_exit_status,
             is_duplicate_a_copy: judgement.repeated_effect.as_ref().is_some_and(RepeatedEffect::is_copy),
             verdict: judgement.assessment.verdict,
             has_stopped_at_injected_error: judgement.has_stopped_at_injected_error,

@@ -7,7 +7,7 @@
 //! any [shortfall](crate::lab::engine::TestShortfall).
 
 use retryscope_core::sim::live::Live;
-use retryscope_core::trace::{OutcomeKind, Refusal, Verdict};
+use retryscope_core::trace::{Refusal, Verdict};
 
 use super::Problem;
 use super::missing_effect::has_stored_error;
@@ -187,21 +187,21 @@ impl Problem {
         if lacks_required_effect(summary, options) {
             return Some(Self::of_missing_effect(&summary.result, judgement, simulator));
         }
-        // Only the milder shortfalls are left by now, such as a delay that was too short to cause a timeout.
+        // A false failure fails the run by itself, so it comes before the problems that fail it only under `--strict`.
+        let is_tested = !judgement.shortfall.is_some_and(TestShortfall::may_leave_write_untested);
+        if is_tested && summary.result.is_false_failure() {
+            return Some(if has_ended_with_success {
+                Self::SuccessIgnored
+            } else if has_stored_error(simulator) {
+                Self::StoredError
+            } else {
+                Self::SuccessUnseen
+            });
+        }
         if let Some(shortfall) = judgement.shortfall {
             return Some(Self::Shortfall(shortfall));
         }
-        if !summary.untested_tasks.is_empty() {
-            return Some(Self::UntestedTask);
-        }
-
-        // In a false failure, the task took effect, but the client reported a failure.
-        match summary.result.outcome? {
-            OutcomeKind::FalseFailure if has_ended_with_success => Some(Self::SuccessIgnored),
-            OutcomeKind::FalseFailure if has_stored_error(simulator) => Some(Self::StoredError),
-            OutcomeKind::FalseFailure => Some(Self::SuccessUnseen),
-            _ => None,
-        }
+        if summary.untested_tasks.is_empty() { None } else { Some(Self::UntestedTask) }
     }
 }
 
@@ -263,8 +263,7 @@ fn is_caused_by_path_change(summary: &RunSummary, judgement: &Judgement) -> bool
 
 /// Whether the client's report is wrong in a run whose number of effects is acceptable.
 fn is_client_report_wrong(summary: &RunSummary) -> bool {
-    // The task took effect, but the client reported a failure.
-    if summary.result.outcome == Some(OutcomeKind::FalseFailure) {
+    if summary.result.is_false_failure() {
         return true;
     }
     // `--at-most-once` accepts a task without an effect, but the client must not then report "completed".

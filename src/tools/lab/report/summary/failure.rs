@@ -1,7 +1,7 @@
 //! Decides whether a run of the lab passes, from the result and the evidence in its [`RunSummary`].
 //!
-//! By default, a run passes if each task took effect exactly once, the fault hit a write, and no retry had a *defect*,
-//! such as a lost field. The user can change that in three ways:
+//! By default, a run passes if each task took effect exactly once, the client did not report "failed", the fault hit a
+//! write, and no retry had a *defect*, such as a lost field. The user can change that in three ways:
 //!
 //! - `--at-most-once` lets a task stay undone. For example, a request is lost, and the client reports "unknown" without
 //!   resending. That fails by default, and passes with this option.
@@ -63,7 +63,7 @@ impl RunSummary {
             .or_else(|| self.at_most_once_failure())
             .or_else(|| self.outcome_failure(scenario_expect))
             .or_else(|| self.untested_write_failure())
-            .or_else(|| self.strict_failure(scenario_expect))
+            .or_else(|| self.strict_failure())
     }
 
     fn defective_retry_failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
@@ -80,6 +80,10 @@ impl RunSummary {
 
     /// Checks that the run has the outcome that its scenario expects, or by default exactly one effect per task.
     fn outcome_failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
+        // The effect of an untested run may be a login, so the client's "failed" may be true.
+        if self.result.is_false_failure() && self.write_may_be_untested() {
+            return self.untested_write_failure();
+        }
         // `--at-most-once` excuses a missing effect, unless the scenario file expects a particular outcome.
         let is_missing_effect_excused = scenario_expect.is_none() && self.passes_at_most_once == Some(true);
         if is_missing_effect_excused { None } else { self.result.failure(scenario_expect) }
@@ -94,20 +98,28 @@ impl RunSummary {
         shortfall.may_leave_write_untested().then(|| shortfall.reason())
     }
 
-    pub(super) fn is_duplicate(&self) -> bool {
+    pub(in crate::lab) fn is_duplicate(&self) -> bool {
         self.result.verdict == Some(Verdict::Duplicate)
     }
 
+    /// Whether a task took effect twice, and neither the scenario file nor a test of a suite accounts for that.
+    pub fn has_unexpected_duplicate(&self, scenario_expect: Option<&Expect>) -> bool {
+        if let Some(suite) = &self.suite {
+            return suite.has_unread_duplicate;
+        }
+        let is_expected = scenario_expect
+            .is_some_and(|expect| matches!(expect.outcome, OutcomeKind::QuietDuplicate | OutcomeKind::LoudDuplicate));
+        self.is_duplicate() && !is_expected
+    }
+
     /// Why `--strict` fails the run, if it is set and does.
-    pub fn strict_failure(&self, scenario_expect: Option<&Expect>) -> Option<String> {
+    pub fn strict_failure(&self) -> Option<String> {
         if !self.is_strict {
             None
         } else if !self.untested_tasks.is_empty() {
             Some(format!("--strict: no fault touched {}", counted(self.untested_tasks.len(), "task")))
         } else if self.delay_too_short {
             Some("--strict: the delay was too short to provoke a retry".to_owned())
-        } else if self.result.outcome == Some(OutcomeKind::FalseFailure) && scenario_expect.is_none() {
-            Some("--strict: the task took effect, but the client reported a failure".to_owned())
         } else {
             None
         }

@@ -37,7 +37,7 @@ impl RunSummary {
         let mut text = self.suite.as_ref().map(SuiteResult::line).unwrap_or_default();
         text.extend(self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n")));
         text.extend(self.request_facts.lines().map(|line| line + ".\n"));
-        text.extend(self.strict_failure(scenario_expect).map(|failure| format!("Failed {failure}.\n")));
+        text.extend(self.strict_failure().map(|failure| format!("Failed {failure}.\n")));
         text + &self.result.line() + &self.advice_text(scenario_expect)
     }
 
