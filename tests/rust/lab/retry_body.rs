@@ -1,10 +1,12 @@
-//! A retry that has lost anything fails the run. Any other difference from the first attempt is only reported.
+//! A retry that has lost anything fails the run. So does one that makes another payment. Any other difference
+//! from the first attempt is only reported.
 
 mod decoding;
 mod generated;
 mod meaning;
 mod other_tasks;
 mod pairing;
+mod payments;
 
 use std::io::Write as _;
 use std::num::NonZeroU32;

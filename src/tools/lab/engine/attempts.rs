@@ -9,12 +9,16 @@
 //! A suspicion is `Possible`, `Likely`, `AlmostCertain` or `Certain`. Step 3 does not clear a `Certain` one, which
 //! request 2 would raise if it had the idempotency key of request 1.
 
+mod changed_payment;
 mod entry;
 mod handle;
 mod matching;
 mod suspicions;
 mod unmatched_retry;
 
+use retryscope_core::trace::Verdict;
+
+use self::changed_payment::ChangedRetry;
 use self::entry::{AttemptEnding, AttemptEntry, prune};
 pub(crate) use self::handle::AttemptHandle;
 pub(super) use self::suspicions::RunEffects;
@@ -31,6 +35,8 @@ pub(super) struct RecentAttempts {
     /// How the complete retries compare with their first attempts: `Changed` if any retry changed a value, and
     /// otherwise `Same`. `None` until there is a complete retry.
     complete_retry_difference: Option<RetryDifference>,
+    /// The retries to the mock payment API that changed any value.
+    changed_retries: Vec<ChangedRetry>,
     pub suspicions: DefectSuspicions,
     /// The first retry that went to another path.
     pub path_change: Option<PathChange>,
@@ -48,8 +54,20 @@ pub(crate) enum RetryDifference {
     Same,
     /// Some values differ. The list names a few of their fields, and is empty if the body has no fields.
     Changed(Vec<String>),
-    /// The request lacks something, and the lab has decided that it was a retry rather than another task.
+    /// The request lacks something or made another payment, and the lab has decided that it was a retry rather than
+    /// another task.
     Defective(RetryDefect),
+}
+
+impl RetryDifference {
+    /// A few of the fields that have other values. `None` if the retry is the same, or has lost something.
+    pub(crate) fn changed_fields(&self) -> Option<&[String]> {
+        match self {
+            Self::Same => None,
+            Self::Changed(fields) => Some(fields),
+            Self::Defective(defect) => defect.changed_fields(),
+        }
+    }
 }
 
 impl RecentAttempts {
@@ -66,6 +84,7 @@ impl RecentAttempts {
             complete_retry_ids: Vec::new(),
             is_known_retry: false,
             call: None,
+            changed_call: None,
         });
 
         // Compare the request with every write that awaits a retry. For each of them, it is recorded as a complete
@@ -136,10 +155,17 @@ impl RecentAttempts {
     /// A suspicion that is only `Possible` or `Likely` counts if the run's `effects` suggest harm.
     /// Returns `None` if no retry has been seen.
     pub(super) fn retry_difference(&self, effects: RunEffects<'_>) -> Option<RetryDifference> {
-        match self.suspicions.suspicion_to_report(effects) {
-            Some(suspicion) => Some(RetryDifference::Defective(suspicion.defect.clone())),
-            None => self.complete_retry_difference.clone(),
+        if let Some(suspicion) = self.suspicions.suspicion_to_report(effects) {
+            return Some(RetryDifference::Defective(suspicion.defect.clone()));
         }
+        // After a duplicate, the first attempt's payment was made too, and the duplicate is the problem to report.
+        if let Some(RetryDifference::Changed(fields)) = &self.complete_retry_difference
+            && effects.verdict != Some(Verdict::Duplicate)
+            && let Some(defect) = self.changed_payment(effects.simulator, fields)
+        {
+            return Some(RetryDifference::Defective(defect));
+        }
+        self.complete_retry_difference.clone()
     }
 
     /// Records the IDs of the request that carried `call`, which the network is going to copy.
@@ -161,6 +187,8 @@ impl RecentAttempts {
         if is_new_write {
             entry.call = Some(call);
             self.suspicions.assign_call(entry.id, call);
+            self.changed_retries
+                .extend(entry.changed_call.map(|first_call| ChangedRetry { first_call, retry_call: call }));
         }
     }
 }

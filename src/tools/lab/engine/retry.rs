@@ -25,6 +25,7 @@ use self::body::{BodyComparison, compare_bodies};
 pub(super) use self::certainty::RetryCertainty;
 use self::certainty::RetryClues;
 use self::content::ContentNode;
+pub(super) use self::defect::ChangedArgument;
 use self::defect::{AttemptSizes, DefectDetail};
 pub(crate) use self::defect::{DefectKind, PathChange, RetryDefect};
 use self::difference::{FieldDifferences, NullMeaning};

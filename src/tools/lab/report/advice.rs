@@ -437,6 +437,12 @@ impl Problem {
 fn defective_retry_advice(kind: DefectKind, context: &AdviceContext<'_>) -> (&'static str, Fix) {
     const RESEND: &str = "Build the request once, and send the same one in every attempt.";
     let (cause, fix) = match kind {
+        DefectKind::ChangedPayment => {
+            return (
+                "The retry is built anew, with another amount, currency or customer than the first attempt.",
+                Fix::client(&[PIN_KEY]),
+            );
+        }
         DefectKind::LostContent => (
             "The first attempt has consumed the stream, file or list from which the client reads the body.",
             "Keep the body in memory, or open or rewind its source for each attempt.",

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Serialize, Serializer};
 
 use crate::lab::engine::key::Protocol;
-use crate::lab::engine::{Judgement, RetryDefect, RetryDifference};
+use crate::lab::engine::{DefectKind, Judgement, RetryDefect, RetryDifference};
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -39,7 +39,7 @@ impl RequestFacts {
         }
     }
 
-    /// The defect of a retry that was not a complete repeat, for example because its body was empty. It fails the run.
+    /// The defect of a retry whose body was empty, for example, or that made another payment. It fails the run.
     pub(super) const fn retry_defect(&self) -> Option<&RetryDefect> {
         let Some(RetryDifference::Defective(defect)) = &self.retry_body else { return None };
         Some(defect)
@@ -55,13 +55,11 @@ impl RequestFacts {
             lines.push(format!("Repeated ID, not counted as a key: in {}", self.repeated_ids.join(" and ")));
         }
         if let Some(body) = &self.retry_body {
-            let comparison = match body {
-                RetryDifference::Same => "the same as in the first attempt",
-                RetryDifference::Changed(fields) if fields.is_empty() => "differs from the first attempt's",
-                RetryDifference::Changed(fields) => {
-                    &format!("differs from the first attempt's in {}", fields.join(", "))
-                }
-                RetryDifference::Defective(_) => "not a complete repeat of the first attempt (see the warning)",
+            let comparison = match body.changed_fields() {
+                Some([]) => "differs from the first attempt's",
+                Some(fields) => &format!("differs from the first attempt's in {}", fields.join(", ")),
+                None if *body == RetryDifference::Same => "the same as in the first attempt",
+                None => "not a complete repeat of the first attempt (see the warning)",
             };
             lines.push(format!("Retry body: {comparison}"));
         }
@@ -74,6 +72,7 @@ fn serialize_retry_body<S: Serializer>(body: &Option<RetryDifference>, serialize
     let name = body.as_ref().map(|body| match body {
         RetryDifference::Same => "same",
         RetryDifference::Changed(_) => "changed",
+        RetryDifference::Defective(defect) if defect.kind() == DefectKind::ChangedPayment => "changed",
         // The retry has lost something that the first attempt had.
         RetryDifference::Defective(_) => "lost",
     });

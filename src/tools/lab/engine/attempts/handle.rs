@@ -63,7 +63,12 @@ impl Engine {
     ) -> Option<T> {
         let state = &mut *self.lock();
         let task_count = state.task_count();
-        let hints = TaskHints { options: self.options(), contract: &state.setup.scenario.contract, task_count };
+        let hints = TaskHints {
+            options: self.options(),
+            contract: &state.setup.scenario.contract,
+            task_count,
+            is_payment_mock: state.is_payment_mock(),
+        };
         (state.run_number == run_number).then(|| change(&mut state.current_run.http_requests, &hints))
     }
 }

@@ -72,6 +72,9 @@ impl RecentAttempts {
             }
             RetryComparison::Changed(fields) => {
                 self.record_for_report(first, later, RetryDifference::Changed(fields), hints);
+                if hints.is_payment_mock {
+                    self.record_changed_retry(first, later);
+                }
                 self.add_complete_retry(first, later);
             }
             RetryComparison::Incomplete(defect, certainty) => self.suspect(first, later, defect, certainty),

@@ -1,5 +1,5 @@
-//! A *defect* is something that a retry has lost, garbled or repeated. This module has its kinds, and the words for
-//! them.
+//! A *defect* is something that a retry has lost, garbled or repeated, or a payment that it has changed. This module
+//! has its kinds, and the words for them.
 
 use retryscope_core::model::Text;
 use retryscope_core::model::number::{counted, thousands};
@@ -11,7 +11,8 @@ use crate::lab::engine::key::{KeyPlace, Protocol};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct RetryDefect {
-    route: String,
+    /// The first attempt, as `POST /orders` or `request 1`.
+    first_attempt: String,
     detail: DefectDetail,
 }
 
@@ -33,6 +34,8 @@ pub(crate) enum DefectKind {
     RepeatedValue,
     /// A part of the path is repeated, as in `/api/api/orders`.
     RepeatedPathPart,
+    /// The retry made the charge, with another amount, currency or customer.
+    ChangedPayment,
 }
 
 /// A [`DefectKind`] with the names and sizes for its message.
@@ -58,6 +61,19 @@ pub(super) enum DefectDetail {
     /// The field that has a value more often than before, or [`WHOLE_BODY`].
     RepeatedField(String),
     RepeatedParameter(String),
+    ChangedPayment {
+        argument: ChangedArgument,
+        /// A few of all the fields that differ, as the client named them.
+        fields: Vec<String>,
+    },
+}
+
+/// An argument with its value in both attempts.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::lab::engine) struct ChangedArgument {
+    pub name: String,
+    pub first: String,
+    pub retry: String,
 }
 
 /// A size in both attempts: in items for a list, and otherwise in bytes.
@@ -94,13 +110,28 @@ impl DefectDetail {
             Self::MissingHeader(_) => DefectKind::MissingHeader,
             Self::RepeatedPathPart(_) => DefectKind::RepeatedPathPart,
             Self::RepeatedField(_) | Self::RepeatedParameter(_) => DefectKind::RepeatedValue,
+            Self::ChangedPayment { .. } => DefectKind::ChangedPayment,
         }
     }
 }
 
 impl RetryDefect {
     pub(super) fn new(route: &str, detail: DefectDetail) -> Self {
-        Self { route: masked(route), detail }
+        Self { first_attempt: masked(route), detail }
+    }
+
+    /// A retry of the request with this number made the charge with another value of `argument`.
+    pub(in crate::lab::engine) fn changed_payment(
+        request: usize,
+        argument: ChangedArgument,
+        fields: Vec<String>,
+    ) -> Self {
+        Self { first_attempt: format!("request {request}"), detail: DefectDetail::ChangedPayment { argument, fields } }
+    }
+
+    /// The fields that differ, if the retry has changed a payment and lost nothing.
+    pub(crate) fn changed_fields(&self) -> Option<&[String]> {
+        if let DefectDetail::ChangedPayment { fields, .. } = &self.detail { Some(fields) } else { None }
     }
 
     pub(crate) const fn kind(&self) -> DefectKind {
@@ -129,8 +160,11 @@ impl RetryDefect {
             DefectDetail::RepeatedField(name) if name == WHOLE_BODY => "repeated the content of its body".to_owned(),
             DefectDetail::RepeatedField(name) => format!("repeated a value of {} in its body", masked(name)),
             DefectDetail::RepeatedParameter(name) => format!("repeated a value of {} in its query", masked(name)),
+            DefectDetail::ChangedPayment { argument: ChangedArgument { name, first, retry }, .. } => {
+                format!("made the charge with {} {} instead of {}", masked(name), masked(retry), masked(first))
+            }
         };
-        format!("a retry of {} {what}", self.route)
+        format!("a retry of {} {what}", self.first_attempt)
     }
 }
 
@@ -145,6 +179,7 @@ impl DefectKind {
             Self::MissingHeader => "lost header",
             Self::RepeatedValue => "doubled value",
             Self::RepeatedPathPart => "wrong path",
+            Self::ChangedPayment => "wrong charge",
         }
     }
 }

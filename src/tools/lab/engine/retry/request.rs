@@ -40,6 +40,8 @@ pub(in crate::lab::engine) struct TaskHints<'a> {
     pub options: &'a Options,
     pub contract: &'a Contract,
     pub task_count: TaskCount,
+    /// Whether the mock payment API responds, so that the lab knows which arguments define a payment.
+    pub is_payment_mock: bool,
 }
 
 /// How many effects the client intends, according to `--expect` or the run without a fault.

@@ -160,7 +160,7 @@ impl EngineState {
 
     /// The lab mocks a payment API, unless it forwards to a real service (`--upstream`), or mocks an API that accepts
     /// every request (`--any-path`).
-    const fn is_payment_mock(&self) -> bool {
+    pub(in crate::lab::engine) const fn is_payment_mock(&self) -> bool {
         self.upstream.is_none() && !self.is_any_path
     }
 }

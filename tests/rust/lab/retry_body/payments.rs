@@ -1,0 +1,121 @@
+//! With the mock payment API, a retry must not make another payment than its first attempt asked for.
+
+use retryscope::lab::Lab;
+use retryscope::lab::engine::{LossMode, Setup};
+use retryscope::trace::Verdict;
+use serde_json::{Value, json};
+
+use super::{KEY, open_for_one_task, plain, retry};
+use crate::lab::sockets::{self, exchange, request, setup};
+
+const FIRST: &str = r#"{"customer":"acme","amountCents":4900,"currency":"usd","a":1,"b":1,"c":1}"#;
+
+fn open(fault: &str) -> Lab {
+    sockets::open(Setup { lost: LossMode::Reset, ..setup(fault) })
+}
+
+/// Sends each body under one key, whatever the responses are.
+fn send(lab: &Lab, path: &str, bodies: &[&str]) {
+    for body in bodies {
+        _ = exchange(lab, &request("POST", path, &format!("{KEY}\r\n"), body));
+    }
+}
+
+/// The amounts in the mock's own list of charges.
+fn charged_amounts(lab: &Lab) -> Vec<Value> {
+    let arguments = |call: u32| lab.engine.inspect(|live, _| live.call_args(call as usize).to_value());
+    let calls: Vec<u32> = lab.engine.inspect(|live, _| live.charges().iter().map(|charge| charge.call).collect());
+    calls.into_iter().map(|call| arguments(call)["amountCents"].clone()).collect()
+}
+
+#[test]
+fn a_retry_that_makes_another_payment_fails() {
+    for (second, reason) in [
+        (FIRST.replace("4900", "9900"), "amountCents 9900 instead of 4900"),
+        (FIRST.replace("usd", "eur"), "currency eur instead of usd"),
+        (FIRST.replace("acme", "zeta"), "customer zeta instead of acme"),
+        // The report lists only three changed fields.
+        (FIRST.replace(":1", ":2").replace("usd", "eur"), "currency eur instead of usd"),
+    ] {
+        let lab = open("lost-request");
+
+        send(&lab, "/charges", &[FIRST, &second]);
+
+        let summary = lab.engine.settle();
+        let text = summary.text(None);
+        assert_eq!(summary.failure(None), Some(format!("a retry of request 1 made the charge with {reason}")));
+        assert_eq!(json!(summary)["retryBody"], "changed");
+        assert!(text.contains("Retry body: differs from the first attempt's in "), "{text}");
+        assert!(text.contains("Pin the key"), "{text}");
+    }
+}
+
+#[test]
+fn stripes_amount_is_checked_too() {
+    let lab = open("lost-request");
+    let form = |amount| format!("amount={amount}&currency=usd&source=tok_visa");
+
+    for body in [form(4900), form(9900)] {
+        let headers = format!("{KEY}\r\nauthorization: Bearer sk_test_1\r\n");
+        _ = exchange(&lab, &request("POST", "/v1/charges", &headers, &body));
+    }
+
+    assert_eq!(charged_amounts(&lab), [9900]);
+    assert!(lab.engine.settle().failure(None).is_some_and(|failure| failure.contains("9900 instead of 4900")));
+}
+
+#[test]
+fn a_changed_retry_passes_if_the_first_payment_is_the_one_that_was_made() {
+    struct Case {
+        fault: &'static str,
+        second: String,
+    }
+    for Case { fault, second } in [
+        Case { fault: "lost-request", second: FIRST.replace(":1", ":2") },
+        // The mock refuses this retry.
+        Case { fault: "lost-ack", second: FIRST.replace("4900", "9900") },
+    ] {
+        let lab = open(fault);
+
+        send(&lab, "/charges", &[FIRST, &second]);
+
+        assert_eq!(charged_amounts(&lab), [4900]);
+        assert_eq!(lab.engine.settle().failure(None), None, "{second}");
+    }
+}
+
+#[test]
+fn only_the_first_attempt_says_which_payment_was_intended() {
+    let changed = FIRST.replace("4900", "9900");
+    for (third, amount) in [(FIRST, 4900), (&changed, 9900)] {
+        let lab = open("lost-request");
+        send(&lab, "/charges", &[FIRST]);
+        lab.engine.arm(&setup("lost-request").scenario.fault);
+
+        send(&lab, "/charges", &[&changed, third]);
+
+        assert_eq!(charged_amounts(&lab), [amount]);
+        assert_eq!(lab.engine.settle().failure(None).is_none(), amount == 4900);
+    }
+}
+
+#[test]
+fn a_second_charge_of_another_amount_is_still_a_duplicate() {
+    let lab = open("lost-ack");
+    lab.engine.expect(1.try_into().ok());
+
+    for body in [FIRST, &FIRST.replace("4900", "9900")] {
+        _ = exchange(&lab, &request("POST", "/charges", "", body));
+    }
+
+    let summary = lab.engine.settle();
+    assert_eq!(summary.result.verdict, Some(Verdict::Duplicate));
+    assert!(summary.text(None).contains("has no idempotency key"), "{}", summary.text(None));
+}
+
+#[test]
+fn the_arguments_of_another_api_are_only_reported() {
+    let summary = retry(&open_for_one_task("lost-request"), &plain(FIRST), &plain(&FIRST.replace("4900", "9900")));
+
+    assert_eq!(summary.failure(None), None);
+}
