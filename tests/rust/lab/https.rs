@@ -326,7 +326,8 @@ fn the_report_names_the_option_that_reveals_retries_for_https_only() {
     let (plain_status, plain) = run("--faults none,lost-ack");
     let (secure_status, secure) = run("--faults none,lost-ack --https");
 
-    assert_eq!(plain_status, Some(0), "{plain}");
+    assert_eq!(plain_status, Some(1), "{plain}");
+    assert!(plain.contains("but took effect") && plain.contains("Duplicates: 0 of 2 runs"), "{plain}");
     assert_eq!(plain.lines().filter(|line| line.contains("--https")).count(), 1, "{plain}");
     assert_eq!(secure_status, Some(1), "{secure}");
     assert!(secure.contains("Duplicates: 1 of 2 runs") && !secure.contains("--https"), "{secure}");

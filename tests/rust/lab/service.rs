@@ -184,7 +184,7 @@ fn a_run_has_the_verdict_of_its_worst_task() {
         );
         assert!(result.line().starts_with(&format!("Charges: {charges} for 2 tasks ({}).", verdict.name())));
         assert_eq!(result.failure(None).is_none(), kind == OutcomeKind::Right);
-        let table = table::text("pay.py", &[result.into()]);
+        let table = table::text("pay.py", &[retryscope::lab::summary::RunSummary::new(&lab.engine, result)]);
         assert!(table.contains(kind.words()));
         let trace = lab.engine.inspect(|live, _| live.trace().clone());
         let again = record_from("-".as_ref(), record::to_text(&trace).as_bytes()).unwrap();

@@ -49,7 +49,7 @@ fn only_a_duplicate_fails_unless_an_option_asks_for_the_verdict() {
 fn a_scenario_can_expect_the_duplicate() {
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("without-client-{}.json", std::process::id()));
     for (outcome, status) in [("quiet-duplicate", 0), ("right", 1)] {
-        let scenario = json!({ "fault": "lost-ack", "network": { "latency": "0s" }, "expect": { "outcome": outcome } });
+        let scenario = json!({ "strategy": "naive-retry", "fault": "lost-ack", "network": { "latency": "0s" }, "expect": { "outcome": outcome } });
         fs::write(&file, scenario.to_string()).expect("a file");
 
         let options = ["--scenario", file.to_str().expect("UTF-8")];

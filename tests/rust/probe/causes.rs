@@ -184,7 +184,7 @@ fn separate_defects_keep_their_own_causes() {
 
 #[test]
 fn the_text_shows_a_cause_once_and_the_progress_has_an_estimate() {
-    let run = probe(&Service::start(&[Quirk::IgnoresKey]), &[DATA, &["--format", "text"]]);
+    let run = probe(&Service::start(&[Quirk::IgnoresKey]), &[DATA, COUNT, &["--format", "text"]]);
     assert_eq!(run.stdout.matches("Usual cause").count(), 1, "{}", run.stdout);
     let words = run.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(words.contains(&format!("{} {}", recipe::PINNING_SUMMARY, recipe::STARTER_HINT)), "{}", run.stdout);

@@ -35,7 +35,7 @@ fn a_stated_number_decides_in_front_of_a_service_and_in_the_mock() {
         let mock = Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup(fault), None, expecting(effects));
         for (lab, path) in [(&service.lab, "/orders"), (&mock.expect("a free port"), "/charges")] {
             for item in items.bytes() {
-                let body = json!({ "customer": "acme", "amountCents": item }).to_string();
+                let body = json!({ "customer": "acme", "amountCents": 4900, "item": item }).to_string();
                 _ = exchange(lab, &request("POST", path, "", &body));
             }
             assert_eq!(finish(lab).result.verdict, verdict, "{path} {fault} {items} {effects}");

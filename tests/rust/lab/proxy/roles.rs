@@ -106,6 +106,6 @@ fn a_request_that_may_write_later_is_untested_and_not_also_uncounted() {
     service.post("/jobs", "", &json!({ "job": "ship" }));
 
     let summary = finish_expecting(&service.lab);
-    assert_eq!(summary.strict_failure(None).as_deref(), Some("--strict: no fault touched 1 task"));
+    assert_eq!(summary.strict_failure().as_deref(), Some("--strict: no fault touched 1 task"));
     assert_eq!(json!(summary)["uncountedTasks"], json!([]));
 }

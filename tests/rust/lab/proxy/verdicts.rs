@@ -140,12 +140,13 @@ fn the_concurrent_fault_has_all_copies_in_flight_together() {
 }
 
 #[test]
-fn strict_fails_untested_tasks_and_false_failures() {
+fn a_false_failure_always_fails_and_an_untested_task_only_if_strict() {
     use retryscope::trace::Report;
     for (fault, orders, report, untested, fails_if_strict) in [
         ("lost-ack", "aa", Report::Completed, 0, false),
         ("lost-ack", "aabc", Report::Completed, 2, true),
         ("lost-ack", "a", Report::Failed, 0, true),
+        ("lost-ack", "a", Report::UnknownEscalate, 0, false),
         ("none", "ab", Report::Completed, 0, false),
     ] {
         for strict in [false, true] {
@@ -158,7 +159,8 @@ fn strict_fails_untested_tasks_and_false_failures() {
             lab.engine.report(report);
             let summary = finish(&lab);
             assert_eq!((summary.result.verdict, summary.untested_tasks.len()), (PASS, untested), "{orders}");
-            assert_eq!(summary.failure(None).is_some(), strict && fails_if_strict, "{orders}");
+            let fails = report == Report::Failed || (strict && fails_if_strict);
+            assert_eq!(summary.failure(None).is_some(), fails, "{orders}");
         }
     }
 }

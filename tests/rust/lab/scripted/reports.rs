@@ -71,7 +71,7 @@ fn a_failure_after_a_refused_retry_is_told_to_report_unknown() {
 fn check_judges_a_record_as_the_lab_judged_its_run() {
     let expecting = temporary_file("scenario");
     let scenario = json!({
-        "fault": "lost-ack", "network": { "latency": "0s" }, "expect": { "outcome": "false-failure" },
+        "strategy": "naive-retry", "fault": "lost-ack", "network": { "latency": "0s" }, "expect": { "outcome": "false-failure" },
     });
     fs::write(&expecting, scenario.to_string()).expect("a file");
 

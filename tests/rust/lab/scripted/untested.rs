@@ -70,7 +70,8 @@ fn a_client_that_gives_up_passes_only_if_it_completes_without_a_fault() {
         &[&any_path[..], &["--fault", "lost-ack", "--at-most-once"]].concat(),
     ] {
         for last_line in [Some("unknown".to_owned()), None] {
-            if last_line.is_none() && options.contains(&"--any-path") {
+            // Without a last line, the client reports failed, which is true only if its request was lost.
+            if last_line.is_none() && !options.contains(&"lost-request") {
                 continue;
             }
             let working = Policy { last_line, ..Policy::default() };

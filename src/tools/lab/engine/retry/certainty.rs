@@ -63,7 +63,8 @@ impl RetryClues {
             DefectKind::MissingFields
             | DefectKind::LostContent
             | DefectKind::IncompleteQuery
-            | DefectKind::RepeatedValue => self.certainty_by_task_count(task_count),
+            | DefectKind::RepeatedValue
+            | DefectKind::ChangedPayment => self.certainty_by_task_count(task_count),
         }
     }
 
