@@ -10,8 +10,8 @@ Examples:
   retryscope mine.json                  open a scenario, log or lesson
   retryscope check mine.json            fail if a policy charges twice
 
-Exit status: 0 on success, 1 if a check failed or output could not be written, 2 for invalid arguments, an invalid \
-file or an unreachable service, 128+n after signal n.";
+Exit status: 0 on success, 1 if a check failed or standard output could not be written, 2 for invalid arguments, \
+an invalid file, an output file that cannot be written or an unreachable service, 128+n after signal n.";
 
 pub(super) const RUN: &str = "\
 Examples:
@@ -22,11 +22,12 @@ Examples:
 pub(super) const CHECK: &str = "\
 Examples:
   retryscope check mine.json
-  retryscope check --strict payments.json refunds.json
+  retryscope check payments.json refunds.json
   retryscope check --format junit payments.json refunds.json > check.xml
   generate-scenario | retryscope check -
 
-A scenario's expect field gives the expected outcome, optionally per agent or task:
+By default, each task must take effect exactly once, with the intended arguments, and the client must not report \
+\"failed\". A scenario's expect field asks for another outcome, optionally per agent or task:
   \"expect\": { \"outcome\": \"right\" }
   \"expect\": { \"outcome\": \"false-success\", \"agents\": [\"right\", \"false-success\"] }
   \"expect\": { \"outcome\": \"false-success\", \"tasks\": { \"task-43\": 0 } }
@@ -37,7 +38,7 @@ into the JSON.
 check tests one run: the file's policy under the file's faults. To test the policy under every fault plan within \
 bounds, also run retryscope explore FILE.
 
-Exit status: 0 if every run matches its expect field (default: exactly-once), 1 if one does not or --strict finds a \
+Exit status: 0 if every run passes, 1 if one fails or --strict finds a \
 warning, 2 if a file is invalid, in which case no verdict is printed.";
 
 pub(super) fn key() -> String {
@@ -91,9 +92,11 @@ Without a terminal the questions are printed.";
 pub(super) const EXPLORE: &str = "\
 Examples:
   retryscope explore --strategy pinned-key --contract stripe-v1
-  retryscope explore mine.json --forbid duplicate,false-success,false-failure
+  retryscope explore mine.json
   retryscope explore mine.json --out worst.json
   retryscope explore payments.json refunds.json --format junit > explore.xml
+
+A duplicate or a false report of \"completed\" or \"failed\" fails the search. A report of unknown does not.
 
 Besides the combinations of faults, it tries an agent crash after the commit, and every attempt failing. A strategy without \
 \"crash\" is assumed to save nothing.

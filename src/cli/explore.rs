@@ -85,7 +85,7 @@ pub(super) struct ExploreArgs {
     pub(super) pauses: Option<u32>,
     /// Outcomes that fail the search
     ///
-    /// Comma-separated: duplicate, missing, or an outcome name. [default: duplicate,false-success]
+    /// Comma-separated: duplicate, missing, or an outcome name. [default: duplicate,false-success,false-failure]
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     pub(super) forbid: Vec<Forbid>,
     /// Output format

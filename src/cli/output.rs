@@ -7,7 +7,7 @@ use retryscope_io::files;
 use retryscope_platform::terminal::may_recode_output;
 
 pub(super) const EXIT_OK: u8 = 0;
-/// A check failed, the TUI could not run, or the output could not be written.
+/// A check failed, the TUI could not run, or standard output could not be written.
 pub(super) const EXIT_FAILED: u8 = 1;
 /// The arguments or files are invalid, or too large to give a verdict.
 pub(super) const EXIT_BAD_INPUT: u8 = 2;

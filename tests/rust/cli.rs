@@ -1,16 +1,22 @@
 //! The command line: output, errors and exit codes.
 //!
-//! `help`, `input`, `streams` and `whole_run` cover rules that the commands share. Each of the other modules covers one command.
+//! `help`, `input`, `streams` and `whole_run` cover rules that the commands share. `changed_arguments`, `false_failure`
+//! and `split_keys` cover runs about which `check`, `explore` and `advise` must agree. Each of the other modules covers
+//! one command.
 
+mod advise;
 mod challenge;
+mod changed_arguments;
 mod check;
 mod explore;
 mod export;
+mod false_failure;
 mod help;
 mod input;
 mod key;
 mod lesson;
 mod run;
+mod split_keys;
 mod streams;
 mod summary;
 mod whole_run;

@@ -9,7 +9,6 @@ use super::spec::SpecAdvice;
 use crate::model::spec::{PinOptions, RunSpec};
 use crate::recipe::fix::service::ServiceChange;
 use crate::search::extra::priority::key_expiry_margin;
-use crate::search::safety::assumed::DUPLICATE_OR_FALSE_REPORT;
 use crate::search::{Bounds, Delays, FaultKind, Forbid};
 
 /// The faults of the *narrow* search, which is the last resort. They provoke a retry, but make no two requests overlap.
@@ -94,9 +93,9 @@ impl SpecAdvice {
 impl CiSearch {
     fn verdict_on(&self, run: &RunSpec) -> SearchVerdict {
         let mut search = if self.skips_copies {
-            run.exploration_without_copies(self.bounds.clone(), DUPLICATE_OR_FALSE_REPORT.to_vec())
+            run.exploration_without_copies(self.bounds.clone(), Forbid::USUAL.to_vec())
         } else {
-            run.exploration(self.bounds.clone(), DUPLICATE_OR_FALSE_REPORT.to_vec())
+            run.exploration(self.bounds.clone(), Forbid::USUAL.to_vec())
         };
         let never_cancelled = || false;
         let mut has_more_work = true;
@@ -125,7 +124,7 @@ impl CiSearch {
         if let Delays::Listed(delays) = &self.bounds.delays {
             options.extend(delays.iter().map(|delay| format!("--delays {delay}")));
         }
-        format!("{} --forbid {}", options.join(" "), DUPLICATE_OR_FALSE_REPORT.map(Forbid::name).join(","))
+        options.join(" ")
     }
 
     /// A sentence that names the faults that this search leaves out. `None` if it leaves out none.

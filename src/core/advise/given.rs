@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::questionnaire::{
-    CLIENT_KEY, CONCURRENT, KEY_SUPPORT, REPEAT, RESTARTS, RETENTION, TIMEOUT, all_questions, answer_index_in,
-    unlisted_restarts,
+    CLIENT_KEY, CONCURRENT, CUSTOM_SERVICE_NAME, KEY_SUPPORT, REPEAT, RESTARTS, RETENTION, TIMEOUT, all_questions,
+    answer_index_in, unlisted_restarts,
 };
 use super::{Answer, Question, default_scenario};
-use crate::model::Contract;
+use crate::model::contract::Retention;
 use crate::model::spec::{KeySource, RunSpec};
+use crate::model::{Contract, Text};
 use crate::recipe::vendor::{self, Vendor};
 
 #[derive(Clone, Debug, Default)]
@@ -16,6 +17,8 @@ pub struct GivenAnswers {
     question_ids: BTreeSet<String>,
     /// False if the answers about the client were prefilled from the user's own scenario.
     starts_from_built_in_client: bool,
+    /// Whether the answers about the service were prefilled from neither a file nor a preset that the user chose.
+    starts_from_built_in_service: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,7 +27,7 @@ pub enum Certainty {
     Stated,
     /// It is a default that nobody has confirmed.
     Assumed,
-    /// It is a retention that stands in for "not sure".
+    /// It is a retention that nobody has stated.
     Guessed,
 }
 
@@ -44,18 +47,25 @@ impl GivenAnswers {
         Self { starts_from_built_in_client: true, ..Self::default() }
     }
 
+    /// Says that nobody has described the service. Its retention is then a guess until the user states it.
+    #[must_use]
+    pub fn with_built_in_service(self) -> Self {
+        Self { starts_from_built_in_service: true, ..self }
+    }
+
     pub fn add(&mut self, question: &Question) {
         self.question_ids.insert(question.id.clone());
     }
 
     /// Call this when a preset replaces the answers about the service.
     pub fn forget_service(&mut self) {
+        self.starts_from_built_in_service = false;
         for question in all_questions().iter().filter(|question| is_about_service(question)) {
             self.question_ids.remove(&question.id);
         }
     }
 
-    /// The run that the user means by the answers in `answered`.
+    /// The run that the user means by the answers in `answered`. An unanswered retention is marked as a guess.
     ///
     /// If a client passes no key, but its SDK retries "with the same key", that SDK makes a new key for each call, as
     /// Stripe's does. A file that no such answer has changed is taken literally, as `check` takes it.
@@ -65,11 +75,23 @@ impl GivenAnswers {
             && *answered.key_source() == KeySource::None
             && settings.strategy.transport.as_ref().is_some_and(|sdk| sdk.repeats_key)
             && settings.contract.stores_keys();
-        if sdk_makes_key {
-            answered.edited(|parts| parts.set_key_source(KeySource::PerAttempt))
-        } else {
-            answered.clone()
-        }
+        answered.edited(|parts| {
+            if sdk_makes_key {
+                parts.set_key_source(KeySource::PerAttempt);
+            }
+            if self.lacks_retention(&settings.contract) {
+                let contract = &mut parts.base_scenario.contract;
+                vendor::mark_retention_as_guessed(contract);
+                // With that mark, it is no longer the preset whose name it has.
+                contract.name = Text::new(CUSTOM_SERVICE_NAME);
+            }
+        })
+    }
+
+    /// Whether the service keeps keys forever only because that is the default.
+    fn lacks_retention(&self, contract: &Contract) -> bool {
+        let is_unanswered = self.starts_from_built_in_service && !self.contains(RETENTION);
+        is_unanswered && contract.stores_keys() && contract.retention == Retention::Forever
     }
 
     pub(super) fn contains(&self, question_id: &str) -> bool {
@@ -79,7 +101,7 @@ impl GivenAnswers {
     /// How far the answer that `answered` gives to a question can be trusted.
     pub fn certainty(&self, question: &Question, answered: &RunSpec) -> Certainty {
         let contract = &answered.settings().contract;
-        if question.id == RETENTION && vendor::is_retention_guessed(contract) {
+        if question.id == RETENTION && (vendor::is_retention_guessed(contract) || self.lacks_retention(contract)) {
             return Certainty::Guessed;
         }
 

@@ -32,6 +32,9 @@ pub use spec::{
 };
 pub(super) use spec::{described_scenario, unlisted_restarts};
 
+/// The name of a contract that the answers have changed.
+pub(super) const CUSTOM_SERVICE_NAME: &str = "your-service";
+
 /// The ID of "Which idempotency key does your client send?"
 pub(super) const CLIENT_KEY: &str = "client-key";
 /// The ID of "Does your client run a lookup before it retries?"

@@ -9,6 +9,8 @@
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use serde_json::json;
+
 use super::given::GivenAnswers;
 use super::limits::search_bounds;
 use super::searched::searched_spec;
@@ -19,12 +21,12 @@ use crate::model::fault::{CallFault, RequestDelivery};
 use crate::model::spec::{HasSpec, RunSpec};
 use crate::model::{Fault, FaultPlan, Scenario, Text};
 use crate::recipe::fix::Changes;
-use crate::search::Bounds;
 use crate::search::assumption::is_duplicate;
 use crate::search::extra::priority::needs_service_change;
 use crate::search::fix::{SweepResult, is_duplicate_or_false_report};
-use crate::search::safety::assumed::{Assumptions, DUPLICATE_OR_FALSE_REPORT};
+use crate::search::safety::assumed::Assumptions;
 use crate::search::safety::{ExtraRuns, Failure, sweep};
+use crate::search::{Bounds, Forbid};
 
 /// The verdict on a run's client and service, and how to fix them.
 #[derive(Clone, Debug)]
@@ -101,6 +103,13 @@ impl SpecAdvice {
         Self { answered, given, ..self }
     }
 
+    /// The same advice, with `old` replaced by `new` in each of the user's texts. `None` if that makes a text too long.
+    pub(crate) fn with_character_replaced(&self, old: char, new: char) -> Option<Self> {
+        let replaced = |run: &RunSpec| RunSpec::from_json(&json!(run).to_string().replace(old, &new.to_string())).ok();
+        let advice = Self::new(replaced(&self.spec)?, self.results.clone());
+        Some(advice.with_answers(replaced(&self.answered)?, self.given.clone()))
+    }
+
     /// The run from which the user's answers can be read back.
     pub const fn answered_spec(&self) -> &RunSpec {
         &self.answered
@@ -154,7 +163,7 @@ impl SpecAdvice {
 
     /// The conditions that the current policy relies on, such as unexpired keys, and which of them have failed.
     pub fn assumptions(&self) -> Assumptions {
-        let forbidden = &DUPLICATE_OR_FALSE_REPORT;
+        let forbidden = &Forbid::USUAL;
         let extra_runs = self.extra_runs();
 
         // Assumptions are blamed for a failing run, so find one first.

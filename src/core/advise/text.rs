@@ -150,6 +150,9 @@ impl SpecAdvice {
             SendOnceReason::OverlappingRequests => "Send once for now. Do not resend until the service locks its keys.",
             SendOnceReason::GuessedRetention => "Send once for now. Do not resend until you know the key retention.",
             SendOnceReason::NoKeys => "Send once for now. Do not resend until the service takes keys.",
+            SendOnceReason::EffectWithoutKey | SendOnceReason::KeyWithoutEffect => {
+                "Send once for now. Do not resend until the service saves each key with its effect."
+            }
             SendOnceReason::ShortRetention => "Send once for now. Do not resend until the service keeps keys longer.",
         })
     }

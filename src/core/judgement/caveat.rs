@@ -9,9 +9,8 @@ use super::Judgement;
 use crate::model::fault::RequestDelivery;
 use crate::model::kind::words;
 use crate::model::spec::{HasSpec as _, RunSpec};
-use crate::model::task::{Args, payee};
 use crate::model::text::capital;
-use crate::model::{SimDuration, Task, Time};
+use crate::model::{SimDuration, Time};
 use crate::trace::warnings::other_arguments_warning;
 use crate::trace::{ChargeId, EventKind, Message, OutcomeKind, Payload, Trace, Verdict};
 
@@ -48,13 +47,8 @@ pub fn of_run(trace: &Trace) -> Option<Caveat> {
     if let Some(late) = late_request(trace) {
         return Some(Caveat::LateRequest(late));
     }
-    // This caveat says "There is one charge, but…", so it qualifies only an outcome that is otherwise right.
-    if let Some(charge) = charge_with_unintended_arguments(trace)
-        && trace.worst() == OutcomeKind::Right
-    {
-        return Some(Caveat::OtherArguments(charge));
-    }
-    None
+    // A run with a duplicate is wrong, so this is its task's only charge.
+    trace.unintended_charge().map(|charge| Caveat::OtherArguments(charge.id))
 }
 
 /// The warning for an output that prints the run's counts, but not its other warnings. Unlike [`of_run`], it also names
@@ -142,29 +136,6 @@ fn lateness(trace: &Trace) -> SimDuration {
 /// The [`lateness`], rounded up to whole hours.
 fn horizon_needed(trace: &Trace) -> SimDuration {
     SimDuration::hours(lateness(trace).as_ms().div_ceil(SimDuration::hours(1).as_ms()))
-}
-
-/// The first effect that differs from its task in more than wording. Always `None` for an observed run, which shows
-/// what was sent, but not what was intended.
-pub fn charge_with_unintended_arguments(trace: &Trace) -> Option<ChargeId> {
-    if trace.observed().is_some() {
-        return None;
-    }
-    // A charge without a task was in the ledger before the run.
-    let mut new_charges = trace.ledger().iter().filter(|charge| charge.task.is_some());
-    let unintended = new_charges.find(|charge| is_beyond_rewording(trace.task_of(charge.agent), trace.args_of(charge)));
-    unintended.map(|charge| charge.id)
-}
-
-/// Whether `sent` differs from the task in more than wording. A new description is only a rewording, but another
-/// customer, or a change to an argument that identifies the operation, such as the amount, is not.
-pub(crate) fn is_beyond_rewording(task: &Task, sent: &Args) -> bool {
-    // `payee` gives the customer in lower case, so that "Acme" for "acme" is only a rewording.
-    if payee(task.args.map()) != payee(sent.map()) {
-        return true;
-    }
-    let mut changed = task.args.map().iter().filter(|(name, value)| sent.map().get(*name) != Some(value));
-    changed.any(|(name, _)| name != "customer" && task.identifies_operation(name))
 }
 
 impl Caveat {

@@ -4,11 +4,15 @@
 //! jammed" in the first attempt, and "Jammed printer" in the retry.
 //!
 //! The retry's words are either generated from the task, or taken from a user's file.
+//!
+//! [`changes`] tells a rewording from a change that asks for another operation, using the lists in [`names`].
 
+mod changes;
 mod free_text;
 pub(crate) mod names;
 mod rephrase;
 
+pub(crate) use changes::{drift_changes_operation, is_drift_rewording, model_changes_operation};
 use free_text::ends_with_any;
 pub(crate) use free_text::{is_free_text, is_rewording};
 use rephrase::reworded;
@@ -62,8 +66,7 @@ impl Wordings {
     /// The two wordings if a retry sets the argument `name` to `retry`. `None` if the change is not a usable example.
     fn of_changed_text(task: &Task, name: &str, retry: &str) -> Option<Self> {
         // Charging another customer or amount is a different payment, not the same payment in other words.
-        let makes_another_payment = ["customer", "currency", "amountCents"].contains(&name);
-        if makes_another_payment {
+        if names::identifies_payment(name) {
             return None;
         }
         let first = if let Some(first) = task.args.map().get(name) {

@@ -33,6 +33,7 @@ pub use send_once::guessed_retention_warning;
 pub(crate) use send_once::{SendOnceReason, resends_key, retention_request};
 pub(crate) use trial::FixStep;
 use trial::{is_corrected_by, with_fix, without};
+pub(crate) use undone::{KEY_WITHOUT_EFFECT_ADVICE, fails_because_of_key_without_effect};
 pub use undone::{STORED_ERROR_ADVICE, fails_because_of_key, fails_because_of_stored_error};
 
 /// The fix of a run, and the shortest leading group of its steps that corrects the run.
@@ -135,6 +136,9 @@ const fn why_send_once(reason: SendOnceReason) -> &'static str {
         SendOnceReason::NoKeys => "Without keys, no retry is safe.",
         SendOnceReason::ShortRetention => "Keys expire too soon for a safe retry.",
         SendOnceReason::OverlappingRequests => "No retry is safe unless a lock outlasts the work.",
+        SendOnceReason::EffectWithoutKey | SendOnceReason::KeyWithoutEffect => {
+            "No retry is safe unless the key is saved with its effect."
+        }
         SendOnceReason::GuessedRetention => "Do not resend until you know how long keys are kept.",
     }
 }

@@ -17,7 +17,6 @@
 use std::collections::BTreeMap;
 
 use super::outline::{Cut, Outline};
-use crate::judgement::caveat;
 use crate::model::Time;
 use crate::model::spec::HasSpec as _;
 use crate::model::text::capital;
@@ -90,7 +89,7 @@ fn proof(run: &Trace, harm: OutcomeKind) -> Vec<&Event> {
     let outcomes = run.kinds();
     let Some((agent, _)) = run.agents().zip(outcomes).find(|(_, outcome)| *outcome == harm) else {
         // No agent has this outcome by its count of effects, so the harm is an effect with the wrong arguments.
-        let wrong_charge = caveat::charge_with_unintended_arguments(run);
+        let wrong_charge = run.unintended_charge().map(|charge| charge.id);
         return events
             .iter()
             .filter(|event| matches!(event.what, EventKind::Committed { charge, .. } if Some(charge) == wrong_charge))

@@ -43,6 +43,8 @@ const NEVER_TAKES_EFFECT: &str = "it never takes effect, even without a fault";
 
 const FAILS_WITHOUT_FAULT: &str = "It fails without any fault. To find its other weaknesses, pass --faults 1 or more.";
 
+const REPORT_UNKNOWN_INSTEAD: &str = "If a request may have taken effect, report unknown instead of \"failed\".";
+
 const SHORTER_RUNS_HINT: &str = "For a verdict, lower maxAttempts or list fewer agents in others.";
 
 const NO_COPIES_HINT: &str = "Without keys, no client survives a request that the network copies. To test only what \
@@ -111,6 +113,9 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, ve
             };
             report.add_line(format!("FAIL {subject}: {problem}."));
             assumptions::add_failed(report, &assumed);
+            if failure.counterexample.kind == OutcomeKind::FalseFailure {
+                report.add_line(REPORT_UNKNOWN_INSTEAD);
+            }
             let has_searched_without_faults = search.bounds().faults == 0;
             if has_searched_without_faults {
                 report.add_line(FAILS_WITHOUT_FAULT);

@@ -162,8 +162,7 @@ fn write_reports(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result
 fn write_verdicts(out: &mut impl Write, run: &Trace) -> fmt::Result {
     // A recording of a real client can have more tasks than its scenario lists. One verdict then covers all of them.
     let (each_task, some_task) = if run.has_more_tasks() { ("each task", "a task") } else { ("the task", "the task") };
-    let unintended_charge = caveat::charge_with_unintended_arguments(run);
-    let task_with_other_arguments = unintended_charge.map(|id| run.task_of(run.ledger()[id.index()].agent));
+    let task_with_other_arguments = run.unintended_charge().map(|charge| run.task_of(charge.agent));
 
     for task in run.task_results() {
         let has_other_arguments = task_with_other_arguments.is_some_and(|other| other.id == *task.id);

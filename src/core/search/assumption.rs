@@ -34,10 +34,12 @@ use std::sync::Arc;
 use strum::{IntoStaticStr, VariantArray};
 
 use crate::model::SimDuration;
+use crate::model::contract::KeyRecording;
 use crate::model::effect::Effect;
 use crate::model::spec::{HasSpec as _, KeySource, RunSpec};
 use crate::model::text::capital;
 use crate::search::fix::is_duplicate_or_false_report;
+use crate::trace::split::Interruption;
 use crate::trace::{OutcomeKind, Trace};
 use profile::AgentProfile;
 use witness::Witness;
@@ -92,7 +94,7 @@ pub enum AssumptionKind {
     NoOverlap,
     /// The service's work never outlasts its lock on the key.
     LockHolds,
-    /// The service never crashes between storing the key and the effect.
+    /// The service never crashes or fails between storing the key and the effect.
     NoServiceCrash,
 }
 
@@ -139,6 +141,8 @@ pub struct Assumption {
     pub clause: String,
     /// The time that the clause states, if it has one.
     pub time_limit: Option<SimDuration>,
+    /// What has broken [`AssumptionKind::NoServiceCrash`], if this is the cause of one run's harm.
+    interruption: Option<Interruption>,
     /// The agents that depend on it.
     profiles: Vec<Arc<AgentProfile>>,
 }
@@ -154,7 +158,10 @@ fn of_rows(spec: &RunSpec, rows: fn(&AgentProfile) -> Vec<table::AssumptionRow>)
         for table::AssumptionRow { kind, clause, time_limit } in rows(&profile) {
             match all.iter_mut().find(|known| known.kind == kind && known.clause == clause) {
                 Some(known) => known.profiles.push(Arc::clone(&profile)),
-                None => all.push(Assumption { kind, clause, time_limit, profiles: vec![Arc::clone(&profile)] }),
+                None => {
+                    let profiles = vec![Arc::clone(&profile)];
+                    all.push(Assumption { kind, clause, time_limit, interruption: None, profiles });
+                }
             }
         }
     }
@@ -164,7 +171,7 @@ fn of_rows(spec: &RunSpec, rows: fn(&AgentProfile) -> Vec<table::AssumptionRow>)
 /// The assumptions that a simulated run contradicts, beginning with the cause of its first duplicate or false
 /// report.
 pub fn contradicted_by(run: &Trace) -> Vec<Assumption> {
-    let worst_outcome = run.worst();
+    let worst_outcome = run.worst_checking_arguments();
     // Even a client whose requests are all rejected can do harm, for example by guessing "completed".
     let assumptions = of_rows(run.spec(), table::rows_of_settings);
     let causes = cause::causes_of_harm(run, worst_outcome, &assumptions);
@@ -212,11 +219,25 @@ impl Assumption {
             Kind::KeyRetention => &format!("a repeat can charge again once its key expires, after {limit}"),
             Kind::NoOverlap => "two requests with one key can overlap, and both would charge",
             Kind::LockHolds => &format!("a repeat can charge again if the work outlasts the service's lock of {limit}"),
-            Kind::NoServiceCrash => {
-                "if the service crashes between storing the key and the charge, that charge can be repeated or lost"
-            }
+            Kind::NoServiceCrash => &self.harm_of_split(),
         };
         effect.substitute_words(harm)
+    }
+
+    fn harm_of_split(&self) -> String {
+        let is_hurt_by_error = self.profiles.iter().any(|agent| agent.service.is_hurt_by_error);
+        let verb = match self.interruption {
+            Some(Interruption::Error) => "fails",
+            None if is_hurt_by_error => "crashes or fails",
+            Some(Interruption::Crash) | None => "crashes",
+        };
+        let saves_key_last =
+            |agent: &Arc<AgentProfile>| agent.spec_of_agent_alone.settings().contract.recorded == KeyRecording::After;
+        if self.profiles.iter().any(saves_key_last) {
+            format!("if the service {verb} after a charge, but before it stores the key, a repeat can charge again")
+        } else {
+            format!("if the service {verb} after it stores the key, a repeat can get a success without a charge")
+        }
     }
 
     /// The first run in which this assumption is false and the policy does harm. It may be a run that the safety check

@@ -27,7 +27,8 @@ use super::bounds::{Bounds, FaultKind, Forbid};
 use super::counterexample::Counterexample;
 pub use super::extra::Trigger;
 use super::extra::ordinary::OrdinaryCoverage;
-use super::extra::{crash, exhaustion, ordinary, priority};
+use super::extra::priority::FailureRank;
+use super::extra::{crash, exhaustion, ordinary};
 use super::fix::is_duplicate_or_false_report;
 use crate::model::Scenario;
 use crate::model::spec::{HasSpec, RunSpec};
@@ -158,11 +159,7 @@ impl ExtraRuns {
     /// `forbid` may also list an honest report, such as "unknown". Those entries are ignored here, because no policy
     /// can succeed in a run in which every attempt fails.
     pub fn failure(&self, forbid: &[Forbid]) -> Option<Failure> {
-        self.runs
-            .iter()
-            .filter_map(|extra| failure_of(extra.trigger, &extra.run, forbid))
-            // `false` sorts first, so a failure that needs no change to the service wins.
-            .min_by_key(Failure::needs_service_change)
+        self.runs.iter().filter_map(|extra| failure_of(extra.trigger, &extra.run, forbid)).min_by_key(Failure::rank)
     }
 }
 
@@ -209,9 +206,8 @@ impl Failure {
         Self { trigger, scenario: spec.to_scenario(), counterexample, spec, effect_has_wrong_arguments: false }
     }
 
-    /// Whether only a change to the service can prevent this failure, because even a pinned key would not help.
-    pub(super) fn needs_service_change(&self) -> bool {
-        priority::needs_service_change(self.spec.settings(), &self.counterexample.plan)
+    pub(super) fn rank(&self) -> FailureRank {
+        FailureRank::of(self.spec.settings(), &self.counterexample.plan, self.counterexample.kind)
     }
 }
 

@@ -283,14 +283,19 @@ impl<R: Recorder> Run<'_, R> {
             ServiceOutcome::Crash => return self.crash(agent, request, sent),
             ServiceOutcome::ErrorAfter => {
                 let charge = self.commit(agent, request, sent);
-                let stored = if stores_errors { KeyState::Failed } else { KeyState::Charged(charge) };
-                self.store_result(request, sent, stored);
+                if self.scenario.contract.loses_key_on_error() {
+                    self.state.store.release_key(self.key_to_store(sent), request);
+                } else {
+                    let stored = if stores_errors { KeyState::Failed } else { KeyState::Charged(charge) };
+                    self.store_result(request, sent, stored);
+                }
             }
-            // `admit` has already answered a 503 or a 429. That leaves `ErrorBefore`, which commits nothing. Unless the
-            // error is stored, the key is free again.
+            // `admit` has already answered a 503 or a 429. That leaves `ErrorBefore`, which commits nothing.
             _ => {
                 if stores_errors {
                     self.store_result(request, sent, KeyState::Failed);
+                } else if self.scenario.contract.keeps_key_on_error() {
+                    self.store_result(request, sent, KeyState::WithoutEffect);
                 } else {
                     self.state.store.release_key(self.key_to_store(sent), request);
                 }
@@ -308,7 +313,7 @@ impl<R: Recorder> Run<'_, R> {
     fn crash(&mut self, agent: AgentId, request: MessageId, sent: SentCall) {
         let key_recorded = self.scenario.contract.recorded == KeyRecording::Before && self.key_to_store(sent).is_some();
         if key_recorded {
-            self.store_result(request, sent, KeyState::CrashedBeforeEffect);
+            self.store_result(request, sent, KeyState::WithoutEffect);
         } else {
             self.state.store.release_key(self.key_to_store(sent), request);
         }

@@ -60,7 +60,8 @@ pub(super) enum KeyState {
     Running {
         until: Time,
     },
-    CrashedBeforeEffect,
+    /// The key was saved first, and a crash or an error prevented the effect.
+    WithoutEffect,
     Charged(ChargeId),
     /// A stored server error.
     Failed,
@@ -69,7 +70,7 @@ pub(super) enum KeyState {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum StoreDecision {
     Process,
-    /// Replay the stored success. It has no charge if a crash left the key without one.
+    /// Replay the stored success. It has no charge if the key was left without one.
     Replay(Option<ChargeId>),
     /// Replay the stored error.
     ReplayError,
@@ -84,7 +85,7 @@ impl KeyEntry {
     fn is_in_progress(&self, contract: &Contract) -> bool {
         match self.state {
             KeyState::Running { .. } => true,
-            KeyState::CrashedBeforeEffect => contract.unfinished == UnfinishedKey::InProgress,
+            KeyState::WithoutEffect => contract.unfinished == UnfinishedKey::InProgress,
             KeyState::Charged(_) | KeyState::Failed => false,
         }
     }
@@ -136,14 +137,14 @@ impl ServiceStore {
         }
         match (known.state, contract.repeat) {
             (KeyState::Running { until }, _) => Self::decide_in_progress(contract, known, Some(until)),
-            (KeyState::CrashedBeforeEffect, _) if contract.unfinished == UnfinishedKey::InProgress => {
+            (KeyState::WithoutEffect, _) if contract.unfinished == UnfinishedKey::InProgress => {
                 Self::decide_in_progress(contract, known, None)
             }
             (KeyState::Charged(charge), Repeat::Replay) => StoreDecision::Replay(Some(charge)),
-            // The request crashed, but this service treats it as finished.
-            (KeyState::CrashedBeforeEffect, Repeat::Replay) => StoreDecision::Replay(None),
+            // The request had no effect, but this service treats it as finished.
+            (KeyState::WithoutEffect, Repeat::Replay) => StoreDecision::Replay(None),
             (KeyState::Failed, Repeat::Replay) => StoreDecision::ReplayError,
-            (KeyState::Charged(_) | KeyState::CrashedBeforeEffect | KeyState::Failed, Repeat::Conflict) => {
+            (KeyState::Charged(_) | KeyState::WithoutEffect | KeyState::Failed, Repeat::Conflict) => {
                 StoreDecision::Refuse(Refusal::AlreadyUsed)
             }
         }
@@ -175,12 +176,11 @@ impl ServiceStore {
         charge
     }
 
-    /// Stores a key, replacing any entry that a crash left behind.
+    /// Stores a key, replacing any entry that was left without its effect.
     pub(super) fn insert_key(&mut self, entry: KeyEntry) {
         let keys = self.bucket_mut(entry.key);
-        let is_left_by_crash =
-            |old: &KeyEntry| old.key == entry.key && matches!(old.state, KeyState::CrashedBeforeEffect);
-        keys.retain(|old| !is_left_by_crash(old));
+        let is_left_behind = |old: &KeyEntry| old.key == entry.key && matches!(old.state, KeyState::WithoutEffect);
+        keys.retain(|old| !is_left_behind(old));
         keys.push(entry);
     }
 

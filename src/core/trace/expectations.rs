@@ -5,8 +5,9 @@
 
 use super::judgement::{AgentResult, TaskResult};
 use super::{OutcomeKind, Trace, Verdict};
+use crate::model::AgentId;
 use crate::model::scenario::Expect;
-use crate::model::text::truncated_name;
+use crate::model::text::{Text, truncated_name};
 
 /// Whether a result passes if the scenario has no `expect`: the task took effect exactly once, and the client did not
 /// report "failed". `outcome` is `None` if no report was observed.
@@ -15,7 +16,8 @@ pub fn meets_default_expectation(verdict: Verdict, outcome: Option<OutcomeKind>)
 }
 
 impl Trace {
-    /// One clause for each unmet expectation. Without `expect`, every task must take effect exactly once.
+    /// One clause for each unmet expectation. Without `expect`, every task must take effect exactly once, with its own
+    /// arguments, and no agent may report "failed".
     ///
     /// An observed run only meets an expectation that its evidence proves.
     pub fn unmet_expectations(&self) -> Vec<String> {
@@ -29,21 +31,66 @@ impl Trace {
         }
 
         let tasks = self.task_results();
+        let mut agents = self.agent_results();
         let Some(expect) = &self.scenario().expect else {
-            return tasks.iter().filter_map(not_exactly_once).collect();
+            let mut problems = self.wrong_counts_by_default();
+            problems.extend(self.false_failure(&agents));
+            problems.extend(self.unintended_only_charges());
+            return problems;
         };
-        let agents = self.agent_results();
+
+        // As in the safety check, "completed" after an unintended charge is a false success.
+        for (agent, kind) in agents.iter_mut().zip(self.kinds_checking_arguments()) {
+            agent.kind = Some(kind);
+        }
         let mut problems = Vec::new();
         problems.extend(self.wrong_worst_outcome(expect, &agents));
         problems.extend(tasks.iter().flat_map(|task| wrong_counts(expect, task)));
         problems.extend(wrong_agent_outcomes(expect, &agents));
         problems.extend(self.total_charges_hint(&tasks));
+        if expect.outcome.is_honest() {
+            problems.extend(self.unintended_only_charges());
+        }
         problems
+    }
+
+    /// A clause for each task that has not taken effect exactly once.
+    pub(crate) fn wrong_counts_by_default(&self) -> Vec<String> {
+        self.task_results().iter().filter_map(not_exactly_once).collect()
+    }
+
+    /// A clause that names the agents which report "failed" for a task with one charge.
+    fn false_failure(&self, agents: &[AgentResult<'_>]) -> Option<String> {
+        let reports_falsely = |(id, agent): &(AgentId, &AgentResult<'_>)| {
+            let verdict = self.tally().verdict_of(self.task_id_of(*id));
+            verdict == Verdict::ExactlyOnce && !meets_default_expectation(verdict, agent.kind)
+        };
+        let names: Vec<String> =
+            self.agents().zip(agents).filter(reports_falsely).map(|(_, agent)| agent.whose()).collect();
+        if names.is_empty() {
+            return None;
+        }
+        let subject = if agents.len() > 1 { names.join(" and ") } else { "the client".to_owned() };
+        Some(format!("{subject} reported failure, but its task took effect, so report unknown instead"))
+    }
+
+    /// A clause for each task whose only charge is unintended. A duplicate fails for its count.
+    fn unintended_only_charges(&self) -> Vec<String> {
+        let tally = self.tally();
+        let mut clauses = Vec::new();
+        for charge in self.unintended_charges() {
+            if tally.verdict_of(self.task_id_of(charge.agent)) == Verdict::ExactlyOnce {
+                let names = truncated_name(&Text::new(&self.unintended_arguments(charge).join(", ")));
+                let id = self.effect_id(charge.id);
+                clauses.push(format!("{id} differs from its task in {names}, which a retry must not change"));
+            }
+        }
+        clauses
     }
 
     /// With several agents, the clause names the worst ones: `the outcome of agent 2 on task-43 is …`.
     fn wrong_worst_outcome(&self, expect: &Expect, agents: &[AgentResult<'_>]) -> Option<String> {
-        let worst = self.worst();
+        let worst = self.worst_checking_arguments();
         if worst == expect.outcome {
             return None;
         }

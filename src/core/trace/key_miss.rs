@@ -3,10 +3,11 @@
 //! No event states the reason, so it is deduced from the contract and the times. For example, if a service keeps keys
 //! for 20 s and two charges with one key are 31 s apart, "the idempotency key had expired after 20 s".
 
+use super::split::Interruption;
 use super::world::Charge;
 use super::{EventKind, Trace};
 use crate::model::Time;
-use crate::model::contract::{InProgress, KeyRecording, Keys, Retention};
+use crate::model::contract::{InProgress, Keys, Retention};
 
 /// Why the service made the charge `duplicate` although `original` has the same key, as a clause.
 pub fn why_not_deduplicated(trace: &Trace, duplicate: &Charge, original: &Charge) -> String {
@@ -17,10 +18,11 @@ pub fn why_not_deduplicated(trace: &Trace, duplicate: &Charge, original: &Charge
     if contract.keys == Keys::Ignored {
         return "the service ignores idempotency keys".to_owned();
     }
-    // A service that records the key only after the commit loses the key if it crashes in between. A key that was
-    // never recorded cannot expire, so this comes first.
-    if contract.recorded == KeyRecording::After && has_crashed_at_commit(trace, original) {
-        return "the service had crashed before it recorded the key".to_owned();
+    // A key that was never recorded cannot expire, so this comes first.
+    match trace.interruption_after(original) {
+        Some(Interruption::Crash) => return "the service had crashed before it recorded the key".to_owned(),
+        Some(Interruption::Error) => return "the service had failed before it recorded the key".to_owned(),
+        None => {}
     }
     if let Retention::For(retention) = contract.retention
         && duplicate.at.since(original.at) >= retention
@@ -35,13 +37,6 @@ pub fn why_not_deduplicated(trace: &Trace, duplicate: &Charge, original: &Charge
         return "the service checked the key before the other request had finished".to_owned();
     }
     "the service did not find the key".to_owned()
-}
-
-fn has_crashed_at_commit(trace: &Trace, charge: &Charge) -> bool {
-    trace
-        .during(charge.at, charge.at)
-        .iter()
-        .any(|event| matches!(event.what, EventKind::ServiceCrashed { request, .. } if charge.request == Some(request)))
 }
 
 /// When the service started to process a charge's request. That is normally on arrival. But the service may first

@@ -82,7 +82,7 @@ fn false_passes_of_0_1_3() -> Vec<(&'static str, Value, &'static str)> {
         ("advise", with("onReset", json!("fail")), "the connection is reset"),
         ("advise", with("onConflict", json!("fail")), "Example: the service takes 45 s"),
         ("advise", pinned("whatIf", json!(["person-decides"])), "A person decides too early"),
-        ("check --strict", stored_error, "reported failure, but its task took effect"),
+        ("check", stored_error, "reported failure, but its task took effect"),
         ("check --strict", no_record, "person-decides has no effect"),
     ]
 }

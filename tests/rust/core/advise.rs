@@ -443,6 +443,7 @@ fn the_screen_can_answer_judge_fix_and_play() {
     assert!(!is_safe(&mut app));
     // The advice follows the question on key retention.
     perform(&mut app, Action::Check);
+    perform(&mut app, Action::Move(Direction::Left));
     perform(&mut app, Action::Open);
     app.finish_tasks();
     let summary = Picture::of(&app, (100, 30)).text();

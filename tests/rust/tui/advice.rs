@@ -24,7 +24,8 @@ fn enter_leads_through_the_questions_to_the_advice_and_the_recipe() {
     press(&mut app, "y");
     for number in 1..=10 {
         assert!(screen(&app).contains(&format!("question {number} of 10")), "{}", screen(&app));
-        press(&mut app, "Enter");
+        // Only an answer that the user has selected states the retention.
+        press(&mut app, if number == 2 { "← → Enter" } else { "Enter" });
     }
     // The last size is that of a phone 360 px wide.
     for size in SIZES.into_iter().chain([(48, 25)]) {
@@ -61,10 +62,24 @@ fn enter_leads_through_the_questions_to_the_advice_and_the_recipe() {
 }
 
 #[test]
+fn the_advice_sends_once_until_the_retention_is_stated() {
+    for (keys, heading) in
+        [("y = =", "(send once)"), ("y = ← =", "(pin the key)"), ("y Tab 2 4 h Enter =", "(pin the key)")]
+    {
+        let mut app = opened();
+
+        press(&mut app, keys);
+
+        let shown = flat(&mut app, (120, 40));
+        assert!(shown.contains(heading), "{keys}\n{shown}");
+    }
+}
+
+#[test]
 fn one_key_previews_the_fix_from_any_page_of_the_advice() {
     for keys in ["=", "Enter =", "Enter Enter ="] {
         let mut app = opened();
-        press(&mut app, "y = =");
+        press(&mut app, "y = ← → =");
         assert!(flat(&mut app, (120, 40)).contains("= preview"), "{}", screen(&app));
 
         press(&mut app, keys);

@@ -90,7 +90,7 @@ fn a_passing_search_says_what_it_left_out() {
     for size in SIZES {
         let shown = flat(&mut app, size);
         for expected in [
-            "✓ None of 26 fault combinations ends in a duplicate or a false \"completed\".",
+            "✓ None of 26 fault combinations ends in a duplicate or a false report.",
             "Not tested: more faults, other crashes, reworded retries, outages, a queue's redelivery,",
             "other combinations, delays over 1 hour.",
             "Tried: up to 1 fault in 5 calls",
@@ -107,11 +107,12 @@ fn a_search_without_duplicates_is_no_pass_if_reports_are_false() {
     scenario.strategy.max_attempts = Attempts::new(1);
     scenario.strategy.on_exhausted = OnExhausted::Failed;
     let mut app = open(&scenario, Appearance::default());
-    press(&mut app, "e");
+    // The search looks only for duplicates.
+    press(&mut app, "e ↓ ↓ →");
     let shown = flat(&mut app, (60, 18));
     assert!(shown.contains(": done, but reported failed.") && !shown.contains("✓ None"), "{shown}");
     // Looking for false reports makes one of them the example.
-    press(&mut app, "↓ ↓ ← ← Enter");
+    press(&mut app, "← Enter");
     assert_eq!(app.trace().worst(), OutcomeKind::FalseFailure);
 }
 
@@ -134,10 +135,14 @@ fn a_key_that_a_crash_loses_fails_the_search_and_the_advice_at_every_size() {
 }
 
 #[test]
-fn a_search_mentions_a_false_report_that_only_exhaustion_reaches() {
+fn a_search_finds_a_false_report_that_only_exhaustion_reaches() {
     let policy = r#"{"strategy": {"key": "per-intent", "maxAttempts": 5}, "fault": "none"}"#;
     let mut app = open(&Scenario::from_json(policy).expect("a scenario"), Appearance::default());
     press(&mut app, "e");
+    let shown = flat(&mut app, (60, 18));
+    assert!(shown.contains("× If every attempt fails, the run ends in a duplicate or a false report."), "{shown}");
+    // A search that looks only for duplicates still mentions it.
+    press(&mut app, "↓ ↓ →");
     let shown = flat(&mut app, (60, 18));
     assert!(
         shown.contains("But if every attempt fails: done, but reported failed.") && !shown.contains("✓ None"),

@@ -205,7 +205,7 @@ fn every_screen_is_drawn_in_the_width_of_a_small_phone() {
         ("Esc s End", "pinned"),
         ("Enter x", "╭ What if"),
         ("Esc c", "Ledger"),
-        ("Esc y = =", "pin the key"),
+        ("Esc y = ← → =", "pin the key"),
         ("Enter", "Your client sends no key."),
         ("Enter Enter Enter Enter Enter", "op.save_outcome(\"completed\")"),
     ] {
@@ -238,7 +238,7 @@ fn long_advice_goes_on_over_several_pages_of_a_phone() {
 #[test]
 fn the_advice_on_screen_can_be_taken_as_text() {
     let mut phone = Phone::upright();
-    phone.keys("Esc y = =");
+    phone.keys("Esc y = ← → =");
     assert_eq!(phone.seat.advice_text(), None, "the search has not ended");
     phone.search();
     let text = phone.seat.advice_text().unwrap();

@@ -11,7 +11,7 @@ use std::sync::LazyLock;
 
 use serde_json::{Value, json};
 
-use super::{Answer, CLIENT_KEY, Question, RESTARTS, RETENTION, is_same_service, preset_name_or};
+use super::{Answer, CLIENT_KEY, CUSTOM_SERVICE_NAME, Question, RESTARTS, RETENTION, is_same_service, preset_name_or};
 use crate::advise::rewording;
 use crate::model::circumstance::Circumstance;
 use crate::model::contract::Retention;
@@ -210,7 +210,7 @@ fn with_updated_names(changed: &RunSpec, original: &RunSpec) -> RunSpec {
             preset_name_or(&scenario.strategy, CUSTOM_CLIENT_NAME)
         };
         if !is_same_service(&scenario.contract, &original.base_scenario().contract) {
-            scenario.contract.name = Text::new("your-service");
+            scenario.contract.name = Text::new(CUSTOM_SERVICE_NAME);
         }
     })
 }

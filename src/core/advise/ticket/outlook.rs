@@ -117,7 +117,7 @@ fn describe_risk(assumption: &Assumption, fixed: &RunSpec, changes: &Changes) ->
         AssumptionKind::RequestTime | AssumptionKind::KeyRetention if resends && keys_expire_too_soon => {
             format!("{harm}. Sending only once lowers that risk, but leaves more outcomes unknown.")
         }
-        AssumptionKind::KeyRetention | AssumptionKind::LockHolds if !resends => {
+        AssumptionKind::KeyRetention | AssumptionKind::LockHolds | AssumptionKind::NoServiceCrash if !resends => {
             format!("a queue or a proxy can still deliver that one request twice, and {harm}.")
         }
         AssumptionKind::NoOverlap if !resends => effect.substitute_words(

@@ -28,13 +28,13 @@ impl PinOptions {
     pub const DEFAULT_KEY_LIFETIME: SimDuration = SimDuration::hours(23);
 
     /// The options that the recipe gives this run. Every argument is material, except for the task's free text and any
-    /// other text that a retry only rewords.
+    /// other argument that a retry only rewords.
     ///
     /// For example, of `customer`, `amountCents` and `description: "March invoice"`, the first two are material.
     pub fn recommended_for(parts: &SpecParts) -> Self {
         let task = &parts.base_scenario.task;
         let free_text_name = Wordings::free_text_argument(task);
-        let names = task.args.map().keys().filter(|name| *name != free_text_name && !parts.is_reworded_on_retry(name));
+        let names = task.args.map().keys().filter(|name| !parts.is_wording(name, free_text_name));
         let mut material: BTreeSet<String> = names.cloned().collect();
 
         // Another agent's task may have extra arguments. They are material too, except for either task's free text.
@@ -86,22 +86,19 @@ impl SpecParts {
         self.set_key_source(KeySource::Pinned(PinOptions::recommended_for(self)));
     }
 
-    /// Whether a retry gives this argument of the first agent's task other words with the same meaning.
-    fn is_reworded_on_retry(&self, name: &str) -> bool {
+    /// Whether this argument of the first agent's task is mere wording. `free_text_name` is the argument that a model
+    /// rewords by default.
+    fn is_wording(&self, name: &str, free_text_name: &str) -> bool {
         let task = &self.base_scenario.task;
 
-        // A retry can get a new value in two ways. The first is the strategy's `drift`, which lists arguments to
-        // replace. That counts as a rewording unless the argument identifies the operation, as the customer does.
-        let is_drifted = self.base_scenario.strategy.drift.as_ref().is_some_and(|drift| drift.args.contains_key(name));
-        if is_drifted && !task.identifies_operation(name) {
+        // A file can also use `model-rewords` for a real change, such as another amount, which does not count here.
+        let reworded = self.rewording().and_then(|rewording| rewording.retry_arguments().get(name));
+        if reworded.is_some_and(|value| wording::is_rewording(name, &task.args.map()[name], value)) {
             return true;
         }
-
-        // The second way is the circumstance `model-rewords`. A file can also use that circumstance for a real change,
-        // such as another amount, which does not count here.
-        let Some(circumstance) = self.rewording() else { return false };
-        let Some(retry_value) = circumstance.retry_arguments().get(name) else { return false };
-        let first_value = &task.args.map()[name];
-        wording::is_rewording(name, first_value, retry_value)
+        match self.base_scenario.strategy.drift.as_ref().and_then(|drift| drift.args.get(name)) {
+            Some(value) => wording::is_drift_rewording(task, None, name, value),
+            None => name == free_text_name,
+        }
     }
 }

@@ -8,6 +8,8 @@
 //! | `Hashed`, `Pinned` | `PerIntent` | No. That is why a [`Policy`] carries the source beside the strategy. |
 //! | `HashedWithId` | `PerIntent` | Yes, because `strategy.drift.key_follows` says that the key changes with the arguments. |
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use super::PinOptions;
@@ -124,6 +126,11 @@ impl KeySource {
     /// The options of a pinned key.
     pub const fn pin_options(&self) -> Option<&PinOptions> {
         if let Self::Pinned(pin) = self { Some(pin) } else { None }
+    }
+
+    /// The material arguments of a pinned key, if it lists them.
+    pub(crate) fn listed_material(&self) -> Option<&BTreeSet<String>> {
+        self.pin_options()?.material.as_ref()
     }
 
     /// Whether the key is computed from the arguments of each call, so that a reworded call gets a new key.

@@ -11,7 +11,7 @@ const MESSAGE_NAMES: [&str; 7] = ["body", "text", "message", "content", "comment
 ///
 /// The line between the two lists is rough, as `comment` and `comments` show. It affects only the style of a generated
 /// retry: a message may get a greeting, and a heading a label.
-const HEADING_NAMES: [&str; 12] = [
+const HEADING_NAMES: [&str; 13] = [
     "title",
     "subject",
     "summary",
@@ -19,6 +19,7 @@ const HEADING_NAMES: [&str; 12] = [
     "note",
     "notes",
     "reason",
+    "justification",
     "memo",
     "instruction",
     "remarks",
@@ -31,7 +32,7 @@ pub(crate) fn is_free_text(name: &str, text: &str) -> bool {
     text.contains(' ') && is_message_or_heading(name)
 }
 
-/// Whether a new value for an argument can mean the same as its old value. Any new text counts for a message or a
+/// Whether a model's new value for an argument can mean the same as its old value. Any new text counts for a message or a
 /// heading. For other arguments, the text must look like prose, and its digits must stay the same.
 pub(crate) fn is_rewording(name: &str, old: &Value, new: &Value) -> bool {
     let (Some(old), Some(new)) = (old.as_str(), new.as_str()) else { return false };
@@ -46,7 +47,7 @@ pub(crate) fn is_rewording(name: &str, old: &Value, new: &Value) -> bool {
     may_be_prose && digits(old) == digits(new) && !identifies_payment
 }
 
-fn is_message_or_heading(name: &str) -> bool {
+pub(super) fn is_message_or_heading(name: &str) -> bool {
     is_message(name) || ends_with_any(name, &HEADING_NAMES)
 }
 

@@ -134,8 +134,8 @@ impl Changes {
 
     /// What the client can do about a `failing` run of the file, which only the service's steps correct.
     ///
-    /// For example, a service stores keys, so the client is told to resend. But the service crashes before it saves the
-    /// key, and the resend charges again. The client can avoid that by sending once.
+    /// For example, a service stores keys, so the client is told to resend. But a resend is so late that the key
+    /// has expired, and it charges again. The client can avoid that by sending once.
     pub(super) fn stopgap_remark(&self, failing: &RunSpec) -> Option<&'static str> {
         let is_honest = |run: &RunSpec| ends_no_worse_than(run, OutcomeKind::HonestFailure);
         let fixed = with_fix(failing, &self.client_steps());

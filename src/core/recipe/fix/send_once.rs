@@ -2,6 +2,7 @@
 
 use super::service::can_outlast_lock;
 use crate::model::SimDuration;
+use crate::model::contract::KeyRecording;
 use crate::model::spec::{KeySource, RunSpec};
 use crate::recipe::lifetime::longest_safe_resend_period;
 use crate::recipe::vendor::is_retention_guessed;
@@ -12,6 +13,10 @@ pub(crate) enum SendOnceReason {
     NoKeys,
     /// A resend can run beside the first request, because the service has no lock on the key, or too short a lock.
     OverlappingRequests,
+    /// The service saves the key after the effect, so an error or a crash can leave an effect without its key.
+    EffectWithoutKey,
+    /// The service saves the key first, and replays a success for it even if the effect never followed.
+    KeyWithoutEffect,
     GuessedRetention,
     /// A key expires so soon that no resend is sure to arrive in time, as with keys kept for 20 s and a 30 s timeout.
     ShortRetention,
@@ -25,6 +30,10 @@ impl SendOnceReason {
             Some(Self::NoKeys)
         } else if !contract.locks_keys() || can_outlast_lock(run) {
             Some(Self::OverlappingRequests)
+        } else if contract.recorded == KeyRecording::After {
+            Some(Self::EffectWithoutKey)
+        } else if contract.can_replay_missing_effect() {
+            Some(Self::KeyWithoutEffect)
         } else if is_retention_guessed(contract) {
             Some(Self::GuessedRetention)
         } else if longest_safe_resend_period(run) == Some(SimDuration::ZERO) {

@@ -27,7 +27,7 @@ pub(crate) enum ServiceChange {
     LockKey,
     /// The lock on a key never expires while its request runs.
     HoldLock,
-    /// The key and the effect are saved together, so that a crash cannot separate them.
+    /// The key and the effect are saved together, so that a crash or an error cannot separate them.
     SaveAtomically,
     /// A repeat gets the first response. This prevents no duplicate, but tells the client that it has succeeded.
     ReplayResponse,
@@ -221,7 +221,7 @@ pub(super) fn can_outlast_lock(run: &RunSpec) -> bool {
     longest_work >= lock_duration
 }
 
-/// Whether it matters if the service crashes between saving the key and saving the effect.
+/// Whether it matters if the service crashes or fails between saving the key and saving the effect.
 fn can_service_crash_do_harm(contract: &Contract) -> bool {
     // If the key is saved after the effect, a crash can lose the key, and a retry takes effect again.
     let can_lose_key = contract.recorded == KeyRecording::After;

@@ -99,7 +99,7 @@ const fn worst_acceptable_outcome(circumstance: &Circumstance) -> OutcomeKind {
 }
 
 /// Whether the run's outcome is no worse than `limit`, even once a request still in flight at its end has arrived.
-/// False if the run has too many events to tell.
+/// False if the run has an unintended charge, or too many events to tell.
 pub(super) fn ends_no_worse_than(spec: &RunSpec, limit: OutcomeKind) -> bool {
     // A simulation without a trace is cheap, so use one first to rule out a bad outcome.
     let is_within_limit = spec.outcome_with(&mut Simulator::default()).is_ok_and(|(_, worst)| worst <= limit);
@@ -108,6 +108,9 @@ pub(super) fn ends_no_worse_than(spec: &RunSpec, limit: OutcomeKind) -> bool {
     }
 
     let Ok(trace) = spec.simulate() else { return false };
+    if trace.unintended_charge().is_some() {
+        return false;
+    }
     match caveat::late_request(&trace) {
         // `late.outcome` comes from extending the run until the request arrives. It is `None` if the extended run has
         // too many events to simulate.

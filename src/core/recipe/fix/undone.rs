@@ -1,10 +1,11 @@
-//! Recognises two kinds of run that deserve advice even if the agent reports honestly, because the task is left undone.
+//! Recognises the runs that deserve advice even if the agent reports honestly, because the task is left undone.
 //!
-//! In one, the service rejects a request over its key. In the other, it replays a stored 500 to every retry.
+//! The service may reject a request over its key, replay a stored 500, or refuse a key that never had an effect.
 
 use super::trial::ends_no_worse_than;
-use crate::model::contract::StoredOutcomes;
+use crate::model::contract::{KeyRecording, StoredOutcomes};
 use crate::model::spec::HasSpec as _;
+use crate::trace::split::Survivor;
 use crate::trace::{Event, EventKind, OutcomeKind, Refusal, Trace};
 
 /// Whether a run failed because the service requires a key that is missing, or rejects any key.
@@ -28,4 +29,21 @@ pub fn fails_because_of_stored_error(trace: &Trace) -> bool {
     is_simulated
         && trace.worst() != OutcomeKind::Right
         && ends_no_worse_than(&without_stored_errors, OutcomeKind::Right)
+}
+
+pub(crate) const KEY_WITHOUT_EFFECT_ADVICE: &str = "The service saved the key without a charge, and refuses every \
+                                                    retry. It must save each key atomically with its effect.";
+
+/// Whether a task is left undone only because the service refuses a key that was left without its effect.
+pub(crate) fn fails_because_of_key_without_effect(trace: &Trace) -> bool {
+    let leaves_key = |event| trace.split_by(event).is_some_and(|split| split.survivor == Survivor::Key);
+    let is_refusal = |event: &Event| {
+        matches!(event.what, EventKind::Refused { refusal: Refusal::AlreadyUsed | Refusal::InProgress, .. })
+    };
+    let atomic = trace.spec().edited(|parts| parts.base_scenario.contract.recorded = KeyRecording::WithEffect);
+    trace.observed().is_none()
+        && trace.events().iter().any(leaves_key)
+        && trace.events().iter().any(is_refusal)
+        && trace.worst() != OutcomeKind::Right
+        && ends_no_worse_than(&atomic, OutcomeKind::Right)
 }

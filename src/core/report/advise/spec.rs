@@ -68,7 +68,7 @@ pub fn text(advice: &SpecAdvice, file: &str, length: ReportLength) -> String {
     let search = advice.ci_search();
     report.add_line(format!("--scenario-out {} saves the recommended scenario. Run this in CI:", shell_quoted(file)));
     report.add_lines(ci_commands(search.as_ref(), file).iter().map(|command| format!("  {command}")));
-    report.add_lines(ci_caveat(advice, search.as_ref(), file));
+    report.add_lines(ci_caveat(advice, search.as_ref()));
 
     if !advice.results().is_safe() {
         report.add_to_full_report_only([recipe::GUARD_HINT.to_owned()]);
@@ -124,13 +124,18 @@ fn details(advice: &SpecAdvice, ticket: &Ticket) -> Vec<String> {
 
 /// The full advice as Markdown, plus the counterexample and the recommended contents of the scenario `file`.
 pub fn markdown(advice: &SpecAdvice, file: &str) -> String {
+    let has_backticks = pretty(advice.spec()).contains('`');
+    let masked = if has_backticks { advice.with_character_replaced('`', MASKED_BACKTICK) } else { None };
+    let prose = Prose { keeps_code_spans: !has_backticks || masked.is_some() };
+    // Code blocks need the user's exact texts, so only sentences come from this copy.
+    let in_prose = masked.as_ref().unwrap_or(advice);
+
     build_string(|out| {
-        let ticket = advice.ticket();
-        let prose = Prose::of(advice);
+        let ticket = in_prose.ticket();
         write_ticket(out, &ticket, prose)?;
-        writeln!(out, "Operation: {}.\n", prose.escape(&tool_and_contract(advice)))?;
-        writeln!(out, "{}\n", prose.escape(&advice.setup_line()))?;
-        writeln!(out, "Bounds: {}.", prose.escape(&advice.describe_bounds()))?;
+        writeln!(out, "Operation: {}.\n", prose.escape(&tool_and_contract(in_prose)))?;
+        writeln!(out, "{}\n", prose.escape(&in_prose.setup_line()))?;
+        writeln!(out, "Bounds: {}.", prose.escape(&in_prose.describe_bounds()))?;
 
         if let Some(snippet) = advice.changes().as_ref().and_then(fix::snippet) {
             writeln!(out, "\nIn the scenario file, the client's changes are:\n\n```text\n{snippet}\n```")?;
@@ -146,24 +151,26 @@ pub fn markdown(advice: &SpecAdvice, file: &str) -> String {
     })
 }
 
+/// Takes the place of a backtick in the user's texts while sentences are built, so that every other backtick belongs to
+/// one of our own code spans. It is the Greek grave accent, which is as wide.
+const MASKED_BACKTICK: char = '\u{1fef}';
+
 /// Escapes sentences for Markdown. They mix our own code spans with the names in the user's file.
 #[derive(Clone, Copy)]
 struct Prose {
-    /// False if a name has a backtick, which could end one of those spans or start another.
+    /// False if a name may have an unmasked backtick, which could end one of those spans or start another.
     keeps_code_spans: bool,
 }
 
 impl Prose {
-    fn of(advice: &SpecAdvice) -> Self {
-        Self { keeps_code_spans: !pretty(advice.spec()).contains('`') }
-    }
-
     fn escape(self, text: &str) -> String {
         if !self.keeps_code_spans {
             return cell(text);
         }
         let parts = text.split('`').enumerate();
-        parts.map(|(index, part)| if index % 2 == 0 { cell(part) } else { format!("`{part}`") }).collect()
+        let escaped: String =
+            parts.map(|(index, part)| if index % 2 == 0 { cell(part) } else { format!("`{part}`") }).collect();
+        escaped.replace(MASKED_BACKTICK, r"\`")
     }
 
     fn write_lines(self, out: &mut impl Write, lines: &[TicketLine]) -> fmt::Result {
@@ -222,7 +229,7 @@ fn write_scenario_and_ci(out: &mut impl Write, advice: &SpecAdvice, file: &str, 
 
     let search = advice.ci_search();
     writeln!(out, "Run this in CI:\n\n```sh\n{}\n```", ci_commands(search.as_ref(), file).join("\n"))?;
-    if let Some(caveat) = ci_caveat(advice, search.as_ref(), file) {
+    if let Some(caveat) = ci_caveat(advice, search.as_ref()) {
         writeln!(out, "\n{}", prose.escape(&caveat))?;
     }
     Ok(())
@@ -292,7 +299,7 @@ fn shell_quoted(file: &str) -> String {
 }
 
 /// A warning about the CI commands. A stopgap policy is not safe, so they either fail or leave some faults out.
-fn ci_caveat(advice: &SpecAdvice, search: Option<&CiSearch>, file: &str) -> Option<String> {
+fn ci_caveat(advice: &SpecAdvice, search: Option<&CiSearch>) -> Option<String> {
     let is_stopgap_policy = advice.results().meanwhile.is_some() && !advice.results().is_safe();
     if !is_stopgap_policy {
         return None;
@@ -308,6 +315,6 @@ fn ci_caveat(advice: &SpecAdvice, search: Option<&CiSearch>, file: &str) -> Opti
     }
     match search {
         Some(search) => search.describe_omitted_faults(),
-        None => Some(format!("This checks only one run. `retryscope explore {file}` fails{until}.")),
+        None => Some(format!("This checks only one run. `retryscope explore` fails for this file{until}.")),
     }
 }

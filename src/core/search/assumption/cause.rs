@@ -37,7 +37,10 @@ pub(in crate::search) fn causes_of_harm(run: &Trace, harm: OutcomeKind, assumpti
         // Two agents can have different assumptions of one kind, as when one allows a request 1 h and the other 2 h.
         for (index, assumption) in assumptions.iter().enumerate().filter(|(_, assumption)| assumption.kind == kind) {
             // If a queue delivered the request again, blaming the network would name the wrong component.
-            let assumption = reworded_if_queue_made_copy(assumption.clone(), &duplicates);
+            let mut assumption = reworded_if_queue_made_copy(assumption.clone(), &duplicates);
+            if kind == AssumptionKind::NoServiceCrash {
+                assumption.interruption = run.only_interruption();
+            }
             causes.push(Cause { index, assumption });
         }
     }

@@ -9,11 +9,11 @@ use std::mem::discriminant;
 use super::client_profile::ClientProfile;
 use super::key_scope::KeyScope;
 use super::service_profile::ServiceProfile;
-use crate::judgement::caveat::is_beyond_rewording;
 use crate::model::circumstance::Rewording;
 use crate::model::spec::{KeySource, PinOptions, Policy, RunSpec, rename_changed_presets};
 use crate::model::strategy::Crash;
 use crate::model::task::Args;
+use crate::model::wording::{drift_changes_operation, model_changes_operation};
 use crate::model::{AgentId, Scenario, SimDuration, Strategy, Task};
 use crate::search::extra::crash;
 
@@ -145,12 +145,15 @@ impl AgentProfile {
         self.retry_changes().any(|(name, retry_args)| retry_args != self.task().args && pin.is_material(name))
     }
 
-    /// The arguments whose change in a retry alters the effect, whatever the user has declared: the customer, the
-    /// currency, any value that is not text, and any argument that the task lists for lookups. A description is
-    /// normally none of these.
+    /// The arguments whose change in a retry asks for another operation, such as the amount.
     pub(super) fn arguments_changed_beyond_wording(&self) -> BTreeSet<&String> {
-        let changes = self.retry_changes().filter(|(_, retry_args)| is_beyond_rewording(self.task(), retry_args));
-        changes.map(|(name, _)| name).collect()
+        let task = self.task();
+        let material = self.key_source().listed_material();
+        let drifted = self.client.drift.iter().flat_map(|drift| &drift.args);
+        let by_drift = drifted.filter(|(name, value)| drift_changes_operation(task, material, name, value));
+        let reworded = self.stated_rewording.iter().flat_map(Rewording::retry_arguments);
+        let by_model = reworded.filter(|(name, value)| model_changes_operation(task, name, Some(value)));
+        by_drift.chain(by_model).map(|(name, _)| name).collect()
     }
 }
 

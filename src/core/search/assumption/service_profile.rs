@@ -19,6 +19,8 @@ pub(super) struct ServiceProfile {
     pub(super) refuses_changed_arguments: bool,
     /// Whether a crash can leave an effect without its key, or a key that replays a success although it has no effect.
     pub(super) is_hurt_by_crash: bool,
+    /// Whether a server error can do the same.
+    pub(super) is_hurt_by_error: bool,
     pub(super) processing: SimDuration,
     pub(super) lookups_work: bool,
     pub(super) read_lag: SimDuration,
@@ -44,9 +46,7 @@ impl ServiceProfile {
             in_progress,
             lock,
             unfinished: key_without_effect_counts_as,
-            // Both values of `stores` are harmless. A service that also stores errors under a key can leave a task
-            // undone, but the client is told of the error.
-            stores: StoredOutcomes::Successes | StoredOutcomes::Everything,
+            stores,
             repeat: response_to_repeated_success,
             recorded,
             processing,
@@ -76,6 +76,11 @@ impl ServiceProfile {
                 (UnfinishedKey::Success, Repeat::Conflict) | (UnfinishedKey::InProgress, _) => false,
             },
         };
+        let is_hurt_by_error = match stores {
+            StoredOutcomes::Successes => is_hurt_by_crash,
+            // A stored error can leave a task undone, but the client is told of the error.
+            StoredOutcomes::Everything => false,
+        };
         Self {
             retention: retention.limit(),
             locking,
@@ -84,6 +89,7 @@ impl ServiceProfile {
                 Mismatch::Answer => false,
             },
             is_hurt_by_crash,
+            is_hurt_by_error,
             processing: *processing,
             lookups_work: match path {
                 ReadPath::Works => true,

@@ -11,6 +11,7 @@ use crate::model::SimDuration;
 use crate::model::contract::{KeyRecording, Keys, ReadPath, Repeat, StoredOutcomes};
 use crate::model::fault::LookupOutcome;
 use crate::model::spec::{HasSpec as _, KeySource, SpecParts};
+use crate::trace::split::Interruption;
 use crate::trace::{EventKind, Payload, Trace};
 
 /// A clause for each setting whose removal alone gives a wrong, simulated run an honest outcome.
@@ -36,7 +37,7 @@ enum Weakness {
     IgnoredKeys,
     ConflictForRepeat,
     StoredErrors,
-    EffectBeforeKey,
+    KeyApartFromEffect,
     SharedHash,
     SdkDropsKey,
     SdkResends,
@@ -50,13 +51,13 @@ impl Weakness {
             Self::IgnoredKeys => {
                 run.messages().any(|message| matches!(message.payload, Payload::Request { key: Some(_), .. }))
             }
+            Self::KeyApartFromEffect => run.events().iter().any(|event| run.split_by(event).is_some()),
             Self::SharedHash => has_key_of_two_operations(run),
             Self::SdkResends => run.events().iter().any(|event| matches!(event.what, EventKind::Resending { .. })),
             Self::StaleLookups
             | Self::NoWorkingLookup
             | Self::ConflictForRepeat
             | Self::StoredErrors
-            | Self::EffectBeforeKey
             | Self::SdkDropsKey => true,
         }
     }
@@ -81,11 +82,7 @@ impl Weakness {
             }
             Self::ConflictForRepeat => contract.repeat = Repeat::Replay,
             Self::StoredErrors => contract.stores = StoredOutcomes::Successes,
-            Self::EffectBeforeKey => {
-                if contract.recorded == KeyRecording::After {
-                    contract.recorded = KeyRecording::WithEffect;
-                }
-            }
+            Self::KeyApartFromEffect => contract.recorded = KeyRecording::WithEffect,
             Self::SharedHash => parts.change_policies(|_strategy, key| {
                 if *key == KeySource::Hashed {
                     *key = KeySource::PerIntent;
@@ -107,13 +104,24 @@ impl Weakness {
             Self::IgnoredKeys => "the service ignores keys".to_owned(),
             Self::ConflictForRepeat => "a repeated key gets a conflict instead of the first response".to_owned(),
             Self::StoredErrors => "the service stores errors under the key".to_owned(),
-            Self::EffectBeforeKey => {
-                "a crash of the service leaves the effect, but no record of its request".to_owned()
-            }
+            Self::KeyApartFromEffect => describe_split(run),
             Self::SharedHash => "two operations get the same key, which is a hash of their arguments".to_owned(),
             Self::SdkDropsKey => "the SDK resends without the key".to_owned(),
             Self::SdkResends => "the SDK resends on its own".to_owned(),
         }
+    }
+}
+
+fn describe_split(run: &Trace) -> String {
+    let interruption = match run.only_interruption() {
+        Some(Interruption::Crash) => "a crash of the service",
+        Some(Interruption::Error) => "a server error",
+        None => "a crash or an error of the service",
+    };
+    if run.scenario().contract.recorded == KeyRecording::After {
+        format!("{interruption} leaves the effect, but no record of its request")
+    } else {
+        format!("{interruption} leaves the key without its effect")
     }
 }
 

@@ -130,7 +130,8 @@ fn locking(agent: &AgentProfile) -> Option<AssumptionRow> {
 }
 
 fn no_service_crash(agent: &AgentProfile) -> Option<AssumptionRow> {
-    let clause = "the service never crashes between storing the key and the effect";
+    let verb = if agent.service.is_hurt_by_error { "crashes or fails" } else { "crashes" };
+    let clause = format!("the service never {verb} between storing the key and the effect");
     (agent.service.is_hurt_by_crash && agent.uses_keys())
         .then(|| AssumptionRow::new(AssumptionKind::NoServiceCrash, clause))
 }

@@ -8,7 +8,6 @@
 //! "Safe, if no request takes more than 1 h". The skipped witness is only an *illustration* of what could go wrong.
 
 use super::profile::AgentProfile;
-use crate::judgement::caveat;
 use crate::model::circumstance::Circumstance;
 use crate::model::fault::{Call, CallFault, Copies, LookupFault, MessageDelivery, RequestDelivery, ServiceOutcome};
 use crate::model::spec::{HasSpec as _, KeySource, RunSpec, rename_changed_presets};
@@ -251,16 +250,7 @@ impl JudgedRun {
     /// Like [`Self::ignoring_arguments`], but "completed" is a false success if effect and task differ in more than
     /// wording. For example, the only charge is for $59.00, but the task was to charge $49.00.
     pub(in crate::search) fn checking_arguments(trace: Trace) -> Self {
-        let wrong_effect = caveat::charge_with_unintended_arguments(&trace);
-        let affected_task = wrong_effect.and_then(|effect| trace.ledger()[effect.index()].task);
-
-        let mut outcomes = trace.kinds();
-        for (agent, kind) in trace.agents().zip(&mut outcomes) {
-            if *kind == OutcomeKind::Right && affected_task == Some(trace.task_id_of(agent)) {
-                *kind = OutcomeKind::FalseSuccess;
-            }
-        }
-        Self { trace, outcomes }
+        Self { outcomes: trace.kinds_checking_arguments(), trace }
     }
 
     /// Whether any agent has caused a duplicate or made a false report.

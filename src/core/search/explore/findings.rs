@@ -8,7 +8,7 @@ use crate::model::number::{counted, thousands};
 use crate::model::{Scenario, Time};
 use crate::search::bounds::{Bounds, Forbid};
 use crate::search::counterexample::{Counterexample, settled_at};
-use crate::search::extra::priority::needs_service_change;
+use crate::search::extra::priority::FailureRank;
 use crate::search::walk::{NodeResult, PlanNode, PlanWalk};
 use crate::trace::{OutcomeKind, Tally, Verdict};
 
@@ -33,8 +33,9 @@ pub struct Findings {
     /// The best counterexample to show. These rules choose it, in order:
     ///
     /// 1. Prefer harm that the client can prevent, for example by pinning its key.
-    /// 2. Prefer fewer faults.
-    /// 3. Prefer the run that ends first.
+    /// 2. Prefer any other harm to a false "failed".
+    /// 3. Prefer fewer faults.
+    /// 4. Prefer the run that ends first.
     pub smallest: Option<Counterexample>,
 }
 
@@ -97,7 +98,7 @@ impl Findings {
             let Some(&broken_rule) = forbid.iter().find(|rule| rule.is(verdict, kind)) else { continue };
             self.forbidden += 1;
             let ends_at = settled_at(&walk.node_events);
-            if self.is_new_smallest(participants.scenario, &node.plan, ends_at) {
+            if self.is_new_smallest(participants.scenario, &node.plan, kind, ends_at) {
                 self.smallest =
                     Some(Counterexample { plan: node.plan.clone(), at: ends_at, forbidden: broken_rule, kind });
             }
@@ -105,11 +106,11 @@ impl Findings {
         }
     }
 
-    /// Whether this counterexample wins by the three rules of [`Self::smallest`].
-    fn is_new_smallest(&self, scenario: &Scenario, plan: &FaultPlan, ends_at: Time) -> bool {
-        // The lower tuple wins, and `false` is lower than `true`.
-        let rank = |plan: &FaultPlan, ends_at| (needs_service_change(scenario, plan), plan.len(), ends_at);
-        self.smallest.as_ref().is_none_or(|smallest| rank(plan, ends_at) < rank(&smallest.plan, smallest.at))
+    /// Whether this counterexample wins by the rules of [`Self::smallest`].
+    fn is_new_smallest(&self, scenario: &Scenario, plan: &FaultPlan, kind: OutcomeKind, ends_at: Time) -> bool {
+        // The lower tuple wins.
+        let rank = |plan: &FaultPlan, kind, ends_at| (FailureRank::of(scenario, plan, kind), plan.len(), ends_at);
+        self.smallest.as_ref().is_none_or(|best| rank(plan, kind, ends_at) < rank(&best.plan, best.kind, best.at))
     }
 
     pub(super) fn merge(&mut self, other: Self, scenario: &Scenario) {
@@ -120,7 +121,11 @@ impl Findings {
         self.too_long += other.too_long;
         self.by_faults.iter_mut().zip(other.by_faults).for_each(|(total, count)| *total += count);
         self.forbidden += other.forbidden;
-        if other.smallest.as_ref().is_some_and(|example| self.is_new_smallest(scenario, &example.plan, example.at)) {
+        if other
+            .smallest
+            .as_ref()
+            .is_some_and(|example| self.is_new_smallest(scenario, &example.plan, example.kind, example.at))
+        {
             self.smallest = other.smallest;
         }
     }

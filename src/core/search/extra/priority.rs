@@ -5,7 +5,6 @@
 
 use crate::model::fault::{MessageDelivery, RequestDelivery, ServiceOutcome};
 use crate::model::{Contract, FaultPlan, Scenario, SimDuration};
-use crate::search::fix::is_duplicate_or_false_success;
 use crate::trace::OutcomeKind;
 
 /// The failure with the lowest rank is shown: the fields are compared in order, and `false` comes first.
@@ -18,10 +17,16 @@ pub(in crate::search) struct FailureRank {
 
 impl FailureRank {
     pub(in crate::search) fn of(settings: &Scenario, plan: &FaultPlan, kind: OutcomeKind) -> Self {
-        Self {
-            needs_service_change: needs_service_change(settings, plan),
-            is_minor: !is_duplicate_or_false_success(kind),
-        }
+        Self { needs_service_change: needs_service_change(settings, plan), is_minor: kind == OutcomeKind::FalseFailure }
+    }
+
+    pub(in crate::search) const fn needs_service_change(self) -> bool {
+        self.needs_service_change
+    }
+
+    /// Whether no failure ranks before this one.
+    pub(in crate::search) const fn is_lowest(self) -> bool {
+        !self.needs_service_change && !self.is_minor
     }
 }
 

@@ -27,10 +27,6 @@ use crate::search::bounds::Forbid;
 use crate::search::counterexample::Counterexample;
 use crate::trace::OutcomeKind;
 
-/// The outcomes that the `advise` command forbids.
-pub(crate) const DUPLICATE_OR_FALSE_REPORT: [Forbid; 3] =
-    [Forbid::Duplicate, Forbid::Kind(OutcomeKind::FalseSuccess), Forbid::Kind(OutcomeKind::FalseFailure)];
-
 const SAVE_FIRST_ARGUMENTS: &str = "To be sure of the arguments, save the first ones and resend those.";
 
 /// The assumptions of a policy, grouped by what its check has found.
@@ -182,7 +178,8 @@ impl ExtraRuns {
     pub(crate) fn failure_if_always_rejected(&self, forbid: &[Forbid]) -> Option<Failure> {
         // Report this only if the check forbids both duplicates and false successes, as it does by default. A user who
         // forbids less is asking about specific outcomes, and not whether the client works.
-        let is_full_check = Forbid::USUAL.iter().all(|usual| forbid.contains(usual));
+        let is_full_check =
+            forbid.contains(&Forbid::Duplicate) && forbid.contains(&Forbid::Kind(OutcomeKind::FalseSuccess));
         if !is_full_check {
             return None;
         }

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use crate::model::Time;
-use crate::model::contract::{Contract, Retention, StoredOutcomes, UnfinishedKey};
+use crate::model::contract::{Contract, KeyRecording, Retention, StoredOutcomes, UnfinishedKey};
 use crate::trace::event::{Event, EventKind, Key, MessageId, Payload};
 use crate::trace::log::TraceLog;
 
@@ -25,9 +25,15 @@ pub enum Expiry {
 pub(in crate::trace) struct Expiries {
     /// Past and future expiries, in time order.
     pub(in crate::trace) in_order: Vec<(Time, Expiry)>,
-    stored_until: BTreeMap<Key, Time>,
+    stored: BTreeMap<Key, StoredKey>,
     /// For each request that has taken a lock and not released it.
     locked_until: BTreeMap<MessageId, Time>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct StoredKey {
+    by_request: MessageId,
+    until: Time,
 }
 
 impl Expiries {
@@ -42,12 +48,20 @@ impl Expiries {
             }
             EventKind::Failed { request, replayed } => {
                 self.release_lock(at, request);
-                // Some services store the key with an error too. Replaying the error does not extend the retention.
-                if !replayed && contract.stores == StoredOutcomes::Everything {
+                // Replaying an error does not extend the retention.
+                if replayed {
+                    return;
+                }
+                if contract.stores == StoredOutcomes::Everything || contract.keeps_key_on_error() {
                     self.store_key(log, at, request, contract);
+                } else if contract.loses_key_on_error() {
+                    self.cancel_key(log, request);
                 }
             }
             EventKind::ServiceCrashed { request, key_recorded } => {
+                if contract.recorded == KeyRecording::After {
+                    self.cancel_key(log, request);
+                }
                 // If the service treats the key that a crash left behind as still in progress, the key stays locked.
                 if key_recorded && contract.unfinished == UnfinishedKey::InProgress {
                     self.take_lock(log, at, request, contract);
@@ -60,19 +74,30 @@ impl Expiries {
     }
 
     /// Schedules the expiry of a request's key, unless the key is already stored.
-    fn store_key(&mut self, log: &TraceLog, now: Time, request: MessageId, contract: &Contract) {
+    fn store_key(&mut self, log: &TraceLog, now: Time, by_request: MessageId, contract: &Contract) {
         let Retention::For(retention) = contract.retention else { return };
-        let request = log.message(request);
+        let request = log.message(by_request);
         let Payload::Request { key: Some(key), .. } = request.payload else { return };
-        if !contract.stores_keys() || self.stored_until.get(&key).is_some_and(|until| now < *until) {
+        if !contract.stores_keys() || self.stored.get(&key).is_some_and(|stored| now < stored.until) {
             return;
         }
 
         // A request normally arrives before the service acts on it. If the trace shows no such arrival, use `now`.
         let arrived_at = request.arrives_at().unwrap_or(now).min(now);
         let expires_at = arrived_at + retention;
-        self.stored_until.insert(key, expires_at);
+        self.stored.insert(key, StoredKey { by_request, until: expires_at });
         self.schedule(expires_at, Expiry::Key(key));
+    }
+
+    /// Cancels the expiry that a request's commit has scheduled, because the service did not go on to save the key.
+    fn cancel_key(&mut self, log: &TraceLog, request: MessageId) {
+        let Payload::Request { key: Some(key), .. } = log.message(request).payload else { return };
+        if let Some(&StoredKey { by_request, until }) = self.stored.get(&key)
+            && by_request == request
+        {
+            self.stored.remove(&key);
+            self.in_order.retain(|entry| *entry != (until, Expiry::Key(key)));
+        }
     }
 
     /// Schedules the expiry of a request's lock, unless the request already holds a lock.

@@ -7,11 +7,11 @@
 //! `key = new_key()` gets the note `new every time` only once two keys have led to two charges.
 
 use retryscope_core::internal::spec::HasSpec as _;
-use retryscope_core::model::contract::{KeyRecording, Keys};
+use retryscope_core::model::AgentId;
+use retryscope_core::model::contract::Keys;
 use retryscope_core::model::strategy::KeyPolicy;
-use retryscope_core::model::{AgentId, Time};
 use retryscope_core::trace::world::Charge;
-use retryscope_core::trace::{EventKind, Snapshot, Trace};
+use retryscope_core::trace::{Snapshot, Trace};
 
 use super::harness::{self, HarnessLineId};
 use super::service::ServiceLineId;
@@ -114,8 +114,8 @@ pub(super) fn of_service(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<
     let contract = &trace.scenario().contract;
 
     let Some(Repeat { original, duplicate }) = Repeat::first_in(snapshot) else {
-        // There is no duplicate. But a service that saves the key first may have crashed before it made the effect.
-        return has_lost_effect_in_crash(trace, snapshot).then_some(Flaw { id: SaveFirst, note: "its own commit" });
+        // There is no duplicate. But a service that saves the key first may have stopped before it made the effect.
+        return has_key_without_effect(trace, snapshot).then_some(Flaw { id: SaveFirst, note: "its own commit" });
     };
     // Without a common key, the service had no way to recognise the repeat.
     if !have_same_key(original, duplicate) {
@@ -130,22 +130,16 @@ pub(super) fn of_service(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<
     if overlapped && !contract.locks_keys() {
         return Some(Flaw { id: FindKey, note: "only checks" });
     }
-    // The service crashed between the effect and saving its key, so the repeat looked new.
-    if contract.recorded == KeyRecording::After && service_crashed_at(trace, original.at) {
+    // The service crashed or failed between the effect and saving its key, so the repeat looked new.
+    if trace.interruption_after(original).is_some() {
         return Some(Flaw { id: Save, note: "a second commit" });
     }
     None
 }
 
-/// Whether a service that saves the key before the effect has crashed, and the agent has finished without an effect.
-fn has_lost_effect_in_crash(trace: &Trace, snapshot: &Snapshot<'_>) -> bool {
-    let saves_key_first = trace.scenario().contract.recorded == KeyRecording::Before;
+/// Whether the service has saved a key without its effect, and the agent has finished without an effect.
+fn has_key_without_effect(trace: &Trace, snapshot: &Snapshot<'_>) -> bool {
     let has_finished_without_effect = snapshot.report.is_some() && snapshot.charged() == 0;
-    saves_key_first
-        && has_finished_without_effect
-        && trace.service_actions(snapshot.at).iter().any(|action| service_crashed_at(trace, action.at))
-}
-
-fn service_crashed_at(trace: &Trace, at: Time) -> bool {
-    trace.events_at(at).iter().any(|event| matches!(event.what, EventKind::ServiceCrashed { .. }))
+    let mut events = trace.service_actions(snapshot.at).iter().filter_map(|action| action.event(trace));
+    has_finished_without_effect && events.any(|event| trace.split_by(event).is_some())
 }

@@ -18,6 +18,7 @@ use retryscope_core::model::contract::{
 };
 use retryscope_core::model::{Contract, SimDuration, Time};
 use retryscope_core::trace::event::{agent_event, any_event, attempt_event, wire_event};
+use retryscope_core::trace::split::Survivor;
 use retryscope_core::trace::{EventKind, Refusal, Trace};
 
 use super::Statement;
@@ -98,7 +99,7 @@ fn effect_statement(contract: &Contract) -> String {
     format!("response = ledger.add(args){duration}")
 }
 
-/// The lines that commit the effect and save the key. Their order matters if the service crashes.
+/// The lines that commit the effect and save the key. Their order matters if the service crashes or fails.
 fn effect_and_key(contract: &Contract) -> Vec<Statement<ServiceLineId>> {
     let effect = effect_statement(contract);
     let save = match contract.stores {
@@ -130,11 +131,15 @@ fn effect_and_key(contract: &Contract) -> Vec<Statement<ServiceLineId>> {
 /// handler.
 pub(super) fn current_line(trace: &Trace, now: Time) -> Option<ServiceLineId> {
     let actions = trace.service_actions(now).iter().rev().take(ACTIONS_SEARCHED);
-    let mut events = actions.filter_map(|action| Some(action.event(trace)?.what));
+    let mut events = actions.filter_map(|action| action.event(trace));
     // Lookups do not run this handler.
-    let latest = events.find(|event| !matches!(event, any_event!(Read | ReadFailed)))?;
+    let latest = events.find(|event| !matches!(event.what, any_event!(Read | ReadFailed)))?;
 
-    match latest {
+    // If the service stops between the effect and the key, point at the missed save.
+    if trace.split_by(latest).is_some_and(|split| split.survivor == Survivor::Effect) {
+        return Some(ServiceLineId::Save);
+    }
+    match latest.what {
         EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. } => Some(ServiceLineId::Validate),
         EventKind::Refused { refusal: Refusal::KeyReused, .. } => Some(ServiceLineId::Mismatch),
         EventKind::Refused { refusal: Refusal::InProgress, .. } | EventKind::Held { .. } => {
@@ -143,13 +148,7 @@ pub(super) fn current_line(trace: &Trace, now: Time) -> Option<ServiceLineId> {
         EventKind::Refused { refusal: Refusal::AlreadyUsed, .. }
         | EventKind::Replayed { .. }
         | EventKind::Failed { replayed: true, .. } => Some(ServiceLineId::Replay),
-        EventKind::ServiceCrashed { .. } => {
-            let contract = &trace.scenario().contract;
-            // If the service saves the key after the effect, the crash falls between the two. Point at the missed save.
-            let saves_key_after_effect = contract.stores_keys() && contract.recorded == KeyRecording::After;
-            Some(if saves_key_after_effect { ServiceLineId::Save } else { ServiceLineId::Effect })
-        }
-        any_event!(Began | Committed | Failed) => Some(ServiceLineId::Effect),
+        any_event!(Began | Committed | Failed | ServiceCrashed) => Some(ServiceLineId::Effect),
         // The listing has no line for any other refusal or event.
         any_event!(Refused | Unheard | Read | ReadFailed | Stood | Ended)
         | attempt_event!()

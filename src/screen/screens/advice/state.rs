@@ -132,6 +132,13 @@ impl AdviceState {
         let without_circumstances = run.base_scenario();
         // A strategy that matches no preset is the user's own, so it already describes their client.
         let is_own_client = without_circumstances.strategy.known_as().is_none();
+        let given = if is_own_client {
+            GivenAnswers::default()
+        } else if without_circumstances.contract == Contract::default() {
+            GivenAnswers::for_built_in_client().with_built_in_service()
+        } else {
+            GivenAnswers::for_built_in_client()
+        };
         Self {
             questions: questions_on_screen().into_iter().filter(|question| is_relevant(question, run)).collect(),
             cursor: 0,
@@ -143,7 +150,7 @@ impl AdviceState {
             // A file's `expect` states how the original run ends, which an answer may change.
             run_from_answers: run.edited(|parts| parts.base_scenario.expect = None),
             chosen_contract: with_circumstances.contract.clone(),
-            given: if is_own_client { GivenAnswers::default() } else { GivenAnswers::for_built_in_client() },
+            given,
             retention_status: RetentionStatus::Assumed,
             typed_retention: None,
             has_described_client: is_own_client,
@@ -160,6 +167,12 @@ impl AdviceState {
             saves: false,
             scenario: advise::without_fault(&run.to_scenario()),
         }
+    }
+
+    /// Like [`Self::prefilled_from`], for a lesson's example, which says nothing about the user's service.
+    pub(crate) fn prefilled_from_example(run: &RunSpec) -> Self {
+        let state = Self::prefilled_from(run);
+        Self { given: state.given.clone().with_built_in_service(), ..state }
     }
 
     /// The client and the service that the answers describe.

@@ -103,7 +103,7 @@ impl Stage<'_> {
     fn summary_with_key(&self, row_index: usize, charge: &Charge, text_columns: u16) -> Option<Label> {
         let key = charge.key?;
         // A key that the service does not keep gets its own line, which says so.
-        if self.is_known_to_ignore_keys() || self.is_key_lost_in_crash(charge) {
+        if self.is_known_to_ignore_keys() || self.is_key_unsaved(charge) {
             return None;
         }
 
@@ -279,7 +279,7 @@ impl Stage<'_> {
         if let Some(amount) = values.amount() {
             let label = amount.add_to(self.empty_label());
             match charge.key {
-                Some(key) if !self.is_key_lost_in_crash(charge) => self.with_stored_key_chip(label, row_index, key),
+                Some(key) if !self.is_key_unsaved(charge) => self.with_stored_key_chip(label, row_index, key),
                 _ => label,
             }
         } else if let Some(key_line) = self.key_line(row_index, charge) {
@@ -296,7 +296,7 @@ impl Stage<'_> {
     /// | First case that applies | Line |
     /// |---|---|
     /// | The service is known to ignore keys. | `with key 25D8 ignored` |
-    /// | The service crashed before it saved the key. | `key 25D8 not saved` |
+    /// | The service crashed or failed before it saved the key. | `key 25D8 not saved` |
     /// | An earlier effect has the same key. | `with key 25D8 again` |
     /// | The effect is a duplicate, and the service is known to honour keys. | `with new key 5180` |
     /// | Otherwise | `with key 25D8` |
@@ -308,7 +308,7 @@ impl Stage<'_> {
             let label = self.with_stored_key_chip(label, row_index, key);
             return Some(label.with_optional(FieldRank::Medium, StyleRole::Text, ["ignored"]));
         }
-        if self.is_key_lost_in_crash(charge) {
+        if self.is_key_unsaved(charge) {
             let forms = [&*format!("key {} not saved", key_name(trace, key)), "key not saved", "key lost"];
             return Some(self.empty_label().with_optional(FieldRank::High, StyleRole::Lost, forms));
         }
@@ -325,11 +325,13 @@ impl Stage<'_> {
         Some(label.with_optional(FieldRank::Low, StyleRole::Text, is_key_reused.then_some("again")))
     }
 
-    /// Whether the service crashed between this effect and saving its key.
-    fn is_key_lost_in_crash(&self, charge: &Charge) -> bool {
+    /// Whether the service crashed or failed between this effect and saving its key.
+    fn is_key_unsaved(&self, charge: &Charge) -> bool {
         let Some(request) = charge.request else { return false };
+        let trace = self.scene.trace;
+        // A recording shows a crash even if the service's contract is unknown.
         let crash = EventKind::ServiceCrashed { request, key_recorded: false };
-        self.scene.trace.events_at(charge.at).iter().any(|event| event.what == crash)
+        trace.interruption_after(charge).is_some() || trace.events_at(charge.at).iter().any(|event| event.what == crash)
     }
 
     /// A simulation always knows the service's contract, but a recording of a real client may not.

@@ -3,7 +3,7 @@
 //! For example, a refund's `reason` changes from "damaged" to "arrived broken". Without the drift, the advice would
 //! make `reason` material, and a harness that followed it would refuse the very retry that the log shows.
 //!
-//! Only free text counts. The advice takes any text in a drift for mere wording, which a new recipient is not.
+//! Only free text counts, because a call with a new recipient is another operation.
 
 use retryscope_core::internal::spec::{RunSpec, changes_only_prose};
 use retryscope_core::model::contract::Mismatch;

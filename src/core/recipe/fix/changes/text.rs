@@ -122,6 +122,8 @@ impl Changes {
             Some(SendOnceReason::OverlappingRequests) => {
                 "Two requests with one key can both run, so send once".to_owned()
             }
+            Some(SendOnceReason::EffectWithoutKey) => "Your service can lose a key, so send once".to_owned(),
+            Some(SendOnceReason::KeyWithoutEffect) => "A retry can get a false success, so send once".to_owned(),
             Some(SendOnceReason::GuessedRetention) => "The key retention is a guess, so send once".to_owned(),
             None if agents::have_different_policies(&self.run) => {
                 format!("Your agents need {}", counted(changes.len(), "change"))

@@ -2,11 +2,10 @@
 //!
 //! The recipe defines [lifetime and escalate](crate::recipe#terms).
 
-use serde_json::Value;
-
 use super::ClientChange;
 use crate::model::spec::{KeySource, PinOptions, SpecParts};
 use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
+use crate::model::wording::drift_changes_operation;
 use crate::model::{SimDuration, Strategy, Task};
 use crate::recipe::fix::person;
 
@@ -154,33 +153,22 @@ fn drop_lookup(strategy: &mut Strategy) {
     strategy.on_unverified = Reaction::default();
 }
 
-/// A strategy lists the new values of its retries in its `drift`. The fix removes those that change the operation:
-///
-/// | The drift changes | Example | The fix |
-/// |---|---|---|
-/// | A value that is not text | `{"amountCents": 9900}` | Removes it |
-/// | The customer, the currency, or an argument that the task lists for lookups | `{"currency": "eur"}` | Removes it |
-/// | Any other text | `{"description": "Invoice for March"}` | Leaves it, as a mere rewording |
-///
-/// So even a new recipient in `to` counts as a rewording, unless the task lists `to` for lookups.
+/// Removes each value of a strategy's `drift` that [changes the operation](drift_changes_operation), such as another
+/// amount or recipient. A mere rewording stays.
 fn keep_arguments(parts: &mut SpecParts) {
     let tasks: Vec<Task> = parts.base_scenario.tasks().into_iter().cloned().collect();
-    for strategy in parts.base_scenario.strategies_mut() {
-        let Some(drift) = &mut strategy.drift else { continue };
+    parts.change_policies(|strategy, key| {
+        let Some(drift) = &mut strategy.drift else { return };
         if drift.args.is_empty() {
             // Any edit makes this fix appear in the advice, so leave a drift that was already empty as it is.
-            continue;
+            return;
         }
-        drift.args.retain(|name, new_value| !tasks.iter().any(|task| changes_operation(task, name, new_value)));
+        let material = key.listed_material();
+        drift.args.retain(|name, value| !tasks.iter().any(|task| drift_changes_operation(task, material, name, value)));
         if drift.args.is_empty() {
             strategy.drift = None;
         }
-    }
-}
-
-/// Whether the argument identifies the operation, and `new_value` differs from its value in the first call.
-fn changes_operation(task: &Task, argument: &str, new_value: &Value) -> bool {
-    task.identifies_operation(argument) && task.args.map().get(argument).is_some_and(|first| first != new_value)
+    });
 }
 
 /// Stops each pinned key from treating wording as material.

@@ -78,7 +78,7 @@ impl AssumptionKind {
             }
             // "The service's work never outlasts its lock on the key."
             Self::LockHolds => parts.base_scenario.contract.lock = Retention::Forever,
-            // "The service never crashes between storing the key and the effect." So store them together.
+            // "The service never crashes or fails between storing the key and the effect." So store them together.
             Self::NoServiceCrash => parts.base_scenario.contract.recorded = KeyRecording::WithEffect,
             // `NoHiddenEffect`: "A request without a clear response had no effect."
             // `StartedOnce`: "No restart or second worker starts the operation again."

@@ -174,6 +174,7 @@ impl AdviceState {
         match changed_run {
             // This also closes the text field.
             Some(changed) => {
+                self.given.add(&self.question().clone());
                 self.set_answers(&changed);
             }
             None => {

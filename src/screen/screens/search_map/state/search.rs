@@ -32,7 +32,7 @@ const FAULTS_MAX: u32 = 5;
 
 /// The selectable sets of forbidden outcomes, with their labels.
 pub(crate) const FORBIDDEN: [(&str, &[Forbid]); 5] = [
-    ("a duplicate or a false \"completed\"", &Forbid::USUAL),
+    ("a duplicate or a false report", &Forbid::USUAL),
     ("a duplicate", &[Forbid::Duplicate]),
     ("a missing charge", &[Forbid::Missing]),
     (

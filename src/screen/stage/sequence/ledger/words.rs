@@ -101,6 +101,8 @@ impl Stage<'_> {
                 // An error is stored under its key. Saying so explains why a retry later gets `the old error`.
                 if stores_errors && self.key_of(request).is_some() {
                     label.with_optional(FieldRank::High, StyleRole::Text, ["stored"])
+                } else if trace.knows_contract() && contract.keeps_key_on_error() && self.key_of(request).is_some() {
+                    label.with_optional(FieldRank::High, StyleRole::Text, ["(key saved)"])
                 } else {
                     label
                 }
