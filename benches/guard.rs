@@ -1,6 +1,7 @@
 //! What the guard adds to a call, compared in one run with a direct connection and with bare `SQLite` commits.
 //!
-//! It also shows whether memory stays flat over 100,000 calls. `cargo test --bench guard` runs a small version.
+//! It also shows whether the time stays flat as failed calls fill the journal, and memory over 100,000 calls.
+//! `cargo test --bench guard` runs a small version.
 
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::path::{Path, PathBuf};
@@ -13,6 +14,8 @@ use serde_json::{Value, json};
 
 /// How many calls are in flight in the memory run.
 const BATCH: usize = 20;
+/// An ordinary error, one that hides its cause, and one that leaves the outcome unknown.
+const ERRORS: [&str; 3] = ["file not found", "Error executing tool write", "502 Bad Gateway"];
 
 fn main() {
     let has = |flag: &str| env::args().any(|argument| argument == flag);
@@ -22,9 +25,10 @@ fn main() {
     let (rounds, calls) = if has("--bench") { (1_000, 100_000) } else { (50, 1_000) };
     let disk = Scratch::new(Path::new(env!("CARGO_TARGET_TMPDIR")));
     latency(&disk.0, rounds);
-    // Flushing to a disk 100,000 times can take minutes, and does not change the memory use.
+    // Flushing to a disk 100,000 times can take minutes, and would hide the time of the queries.
     let shared_memory = Path::new("/dev/shm");
     let fast = if shared_memory.is_dir() { Scratch::new(shared_memory) } else { disk };
+    failed_calls(&fast.0, rounds);
     memory(&fast.0, calls);
 }
 
@@ -65,6 +69,36 @@ fn latency(directory: &Path, rounds: usize) {
     println!("a write adds  {added:.3} ms: {:.2} times two durable commits ({commits:.3} ms)", added / commits);
     let validation = validated_and_read - write_and_read;
     println!("a schema adds {validation:.3} ms to that: {:.2} times as much", validation / added);
+}
+
+/// Compares a write to a journal with many failed calls of the same tool, and to one with few.
+fn failed_calls(directory: &Path, rounds: usize) {
+    let counts = [rounds / 50, rounds * 3];
+    for (index, error) in ERRORS.into_iter().enumerate() {
+        let mut clients = counts.map(|count| {
+            let mut client = Client::start(guard(&directory.join(format!("failed-{index}-{count}.db"))));
+            (0..count).for_each(|_| client.fail(error));
+            // The last failure may cause a warning, which is not what this measures.
+            client.fail("no such folder");
+            client
+        });
+
+        let mut samples = [Vec::new(), Vec::new()];
+        for _ in 0..rounds {
+            for (client, sample) in clients.iter_mut().zip(&mut samples) {
+                sample.push(time(|| {
+                    client.call("write", 1);
+                    client.call("read", 1);
+                }));
+            }
+        }
+        let [few, many] = samples.map(median_ms);
+        let [few_count, many_count] = counts;
+        println!(
+            "a write after {many_count} times {error:?} takes {:.2} times as long as after {few_count}",
+            many / few
+        );
+    }
 }
 
 fn memory(directory: &Path, calls: usize) {
@@ -116,7 +150,10 @@ fn serve() {
     let done = json!({ "content": [{ "type": "text", "text": "done" }], "structuredContent": order });
     for line in io::stdin().lines().map_while(Result::ok) {
         let request: Value = serde_json::from_str(&line).expect("a request");
-        let result = if request["method"] == "tools/list" { &tools } else { &done };
+        // The error is not among the arguments, because the guard ignores words that merely quote those.
+        let error = request["params"]["_meta"]["error"].as_str();
+        let failure = error.map(|text| json!({ "content": [{ "type": "text", "text": text }], "isError": true }));
+        let result = if request["method"] == "tools/list" { &tools } else { failure.as_ref().unwrap_or(&done) };
         let response = format!("{}\n", json!({ "jsonrpc": "2.0", "id": request["id"], "result": result }));
         io::stdout().write_all(response.as_bytes()).expect("a client");
     }
@@ -138,17 +175,35 @@ impl Client {
     /// Makes `count` different calls, and waits for their results.
     fn call(&mut self, tool: &str, count: usize) {
         for _ in 0..count {
-            self.last_id += 1;
-            let params = json!({ "name": tool, "arguments": { "order": self.last_id, "item": "book" } });
-            let request = json!({ "jsonrpc": "2.0", "id": self.last_id, "method": "tools/call", "params": params });
-            let input = self.process.stdin.as_mut().expect("a pipe");
-            input.write_all(format!("{request}\n").as_bytes()).expect("a server");
+            self.send(&json!({ "name": tool, "arguments": { "order": self.last_id, "item": "book" } }));
         }
         for _ in 0..count {
-            let mut line = String::new();
-            self.output.read_line(&mut line).expect("a response");
+            let line = self.receive();
             assert!(line.contains(r#""done""#) && !line.contains("idempotentReplayed"), "{line}");
         }
+    }
+
+    /// Makes a new write that returns `error`. After a warning about an earlier failure, it asks again.
+    fn fail(&mut self, error: &str) {
+        let params = json!({ "name": "write", "arguments": { "order": self.last_id }, "_meta": { "error": error } });
+        let is_sent = (0..2).any(|_| {
+            self.send(&params);
+            !self.receive().contains("not sent")
+        });
+        assert!(is_sent, "{error}");
+    }
+
+    fn send(&mut self, params: &Value) {
+        self.last_id += 1;
+        let request = json!({ "jsonrpc": "2.0", "id": self.last_id, "method": "tools/call", "params": params });
+        let input = self.process.stdin.as_mut().expect("a pipe");
+        input.write_all(format!("{request}\n").as_bytes()).expect("a server");
+    }
+
+    fn receive(&mut self) -> String {
+        let mut line = String::new();
+        self.output.read_line(&mut line).expect("a response");
+        line
     }
 }
 

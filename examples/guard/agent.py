@@ -1,4 +1,4 @@
-"""A scripted MCP agent for the guide to the guard. It announces a release, and retries once if that fails."""
+"""A scripted MCP agent for the guide to the guard. It announces a release, and retries after any failure."""
 
 import argparse
 import json
@@ -74,6 +74,7 @@ def announce(client: Client, attempt: int, text: str) -> bool:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--reword", action="store_true", help="retry in other words, as a model may")
+    parser.add_argument("--attempts", type=int, default=2, help="how often to try [default: 2]")
     parser.add_argument("server", nargs=argparse.REMAINDER, help="the command that starts the MCP server")
     options = parser.parse_args()
     if not options.server:
@@ -83,8 +84,10 @@ def main() -> None:
         assert server.stdin and server.stdout
         client = Client(server.stdin, server.stdout)
         try:
-            if not announce(client, 1, "2.0 is out"):
-                announce(client, 2, "We have released 2.0" if options.reword else "2.0 is out")
+            for attempt in range(1, options.attempts + 1):
+                text = "We have released 2.0" if options.reword and attempt > 1 else "2.0 is out"
+                if announce(client, attempt, text):
+                    break
             count = client.request("tools/call", {"name": "count_posts", "arguments": {}})
             print(f"New posts: {text_of(count)}")
         finally:

@@ -1,6 +1,7 @@
 """An MCP server on stdio for the guide to the guard. It pretends to post messages to a chat, and counts them.
 
-Its first post is slow. With --bad-gateway, every post instead takes effect at once, and then returns an error.
+Its first post is slow. With --bad-gateway or --hide-cause, every post instead takes effect at once, and then
+returns an error.
 """
 
 import json
@@ -27,6 +28,8 @@ def post(text: str) -> dict[str, Any]:
     posts.append(text)
     if "--bad-gateway" in sys.argv:
         return tool_result("502 Bad Gateway", is_error=True)
+    if "--hide-cause" in sys.argv:
+        return tool_result("Error executing tool post", is_error=True)
     if len(posts) == 1:
         time.sleep(FIRST_POST_SECONDS)
     return tool_result(f"Posted message {len(posts)}.")

@@ -18,6 +18,10 @@
 //! - A *blocking call* is an earlier call that keeps a request from being sent. The request is either *withheld* with a
 //!   *warning*, and normally sent if the client asks again, or *refused* until a person *resolves* the blocking call,
 //!   by saying whether it took effect.
+//! - Code may retry without reading a warning. If that would probably cause a duplicate, a repeat gets the *repeated
+//!   warning*: it stays withheld until a different tool call shows that more than a loop is at work, or for 10 minutes.
+//! - A *copy* is a repeat that arrives within 1 s of a call whose client still waits, as when a model takes three items
+//!   from a queue at once. It is no retry, so it does not share that call's success.
 //! - A reply that invites a retry, such as "disk full", starts a *warning period*, in which a repeat needs a warning,
 //!   because the call may have taken effect despite the error. A later write that may have fixed the cause ends the
 //!   period early, as "create folder" does for "write file".

@@ -26,3 +26,4 @@ pub const MESSAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The `_meta` fields that replace the handshake in revision 2026-07-28.
 pub(crate) const META_VERSION: &str = "io.modelcontextprotocol/protocolVersion";
 pub(crate) const META_CAPABILITIES: &str = "io.modelcontextprotocol/clientCapabilities";
+pub(crate) const META_CLIENT: &str = "io.modelcontextprotocol/clientInfo";

@@ -2,6 +2,7 @@
 
 mod all_tools;
 mod cancellations;
+mod copies;
 mod directories;
 mod environments;
 mod errors;
@@ -11,10 +12,13 @@ mod journal;
 mod keys;
 mod kill;
 mod lost_writes;
+mod other_servers;
 mod protocol;
 mod questions;
+mod repeated_warning;
 mod resolved_too_early;
 mod retries;
+mod slow_replies;
 mod tasks;
 mod transport;
 mod warnings;

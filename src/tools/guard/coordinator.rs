@@ -40,6 +40,7 @@ pub(super) use self::interface::{
 use self::receipt::ClientLearns;
 pub(super) use self::receipt::ReplyReceipt;
 pub(super) use self::resolution::QuestionStatus;
+use self::settings::EARLY_TIMEOUT;
 pub(super) use self::settings::Settings;
 use super::decision::NewRequest;
 use super::record::{CallId, Timestamp};
@@ -145,16 +146,33 @@ impl<Message: Clone> Coordinator<Message> {
                 None
             }
             AdmissionStep::Join(binding) => {
+                let was_copy = pending.binding.is_some_and(CallBinding::is_copy);
                 pending.binding = Some(binding);
+                if was_copy && binding.role == RequestRole::Joiner {
+                    // The copy has taken the place of the first request, whose call may already have ended.
+                    return self.advance(store, pending, now);
+                }
                 self.pending.push(pending);
                 None
             }
-            AdmissionStep::Send { binding, arguments, key } => {
+            AdmissionStep::Send { binding, arguments, key, is_resend } => {
                 pending.binding = Some(binding);
                 let message = pending.client_message.clone();
                 self.pending.push(pending);
-                Some(ProxyAction::Send { message, send_id: binding.send_id, arguments, key })
+                Some(ProxyAction::Send { message, send_id: binding.send_id, arguments, key, is_resend })
             }
+        }
+    }
+
+    /// Records that a relayed tool call has gone to the server, which ends the [repeated warnings](crate::guard).
+    pub(super) fn note_relayed_call(&mut self, store: &mut impl JournalStore, now: Timestamp) {
+        let client = self.settings.client;
+        // Usually nothing changes, and a read then need not wait for the journal's lock.
+        let changed = store.read(|table| table.records_changed_by_call(&client, None, now));
+        if changed.is_some_and(|records| !records.is_empty()) {
+            // Losing this update only causes needless warnings.
+            _ = self
+                .transaction(store, Durability::SurvivesProcessCrash, |table| table.note_call_sent(&client, None, now));
         }
     }
 
@@ -170,7 +188,7 @@ impl<Message: Clone> Coordinator<Message> {
     /// Records that a relayed write has succeeded, which may have fixed the cause of an earlier error. That ends the
     /// error's [warning period](crate::guard), if both come from the same working directory.
     pub(super) fn note_relayed_success(&mut self, store: &mut impl JournalStore, sent_at: Timestamp) {
-        let update = JournalUpdate::end_warning_periods_after_write(Some(self.settings.client.directory), sent_at);
+        let update = JournalUpdate::end_warning_periods_after_write(self.settings.client.directory, sent_at);
         // Losing this update only causes needless warnings.
         self.commit_or_drop_if_backlogged(store, update);
     }
@@ -213,8 +231,13 @@ impl<Message> PendingRequest<Message> {
 
     /// Builds the reply, with a [`ReplyReceipt`] for `client_learns`.
     fn into_reply(self, answer: ReplyContent, client_learns: ClientLearns) -> ProxyAction<Message> {
-        let receipt =
-            ReplyReceipt { request_id: self.request_id, client_deadline: self.client_deadline, client_learns };
+        let early_deadline = self.incoming.may_time_out_early.then_some(self.incoming.arrived_at + EARLY_TIMEOUT);
+        let receipt = ReplyReceipt {
+            request_id: self.request_id,
+            client_deadline: self.client_deadline,
+            early_deadline,
+            client_learns,
+        };
         ProxyAction::Reply { message: self.client_message, answer, receipt }
     }
 }

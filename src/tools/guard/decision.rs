@@ -15,6 +15,7 @@
 //!
 //! All guards of a user share one journal of calls, so an earlier call may come from another client.
 
+mod copies;
 mod doubt;
 mod earlier_call;
 mod predecessors;
@@ -43,6 +44,8 @@ pub(super) struct DecisionInput<'a> {
     /// The call that this request has already waited for, without getting a result that it could use. This is `None`
     /// unless the guard is deciding on the request a second time.
     pub(super) already_awaited_call: Option<CallId>,
+    /// The call for which this request has waited [beside its first request](Decision::JoinAsCopy), if any.
+    pub(super) call_awaited_as_copy: Option<CallId>,
 }
 
 impl DecisionInput<'_> {
@@ -64,7 +67,7 @@ impl DecisionInput<'_> {
         Decision::SendAsNewWrite(self.predecessors(&repeated_calls))
     }
 
-    /// The calls of the same operation, from the same working directory. The most relevant call comes first.
+    /// The calls of the same operation, to this server and from this directory. The most relevant call comes first.
     fn repeated_calls<'c>(&self, earlier_calls: &'c [EarlierCall]) -> Vec<&'c EarlierCall> {
         let latest_first = earlier_calls.iter().rev();
         let mut repeated: Vec<_> = latest_first
@@ -90,6 +93,9 @@ pub(super) enum Decision {
     Resend(CallId, ResultSharing),
     /// Wait for the end of a running call.
     Join(CallId, ResultSharing),
+    /// Wait beside the call's first request, which keeps its place and is the only one to get a success. This is for a
+    /// [copy](crate::guard), and for any other repeat that may not share the result.
+    JoinAsCopy(CallId, ResultSharing),
     /// Return the stored result.
     Replay(CallId),
     /// Answer that the earlier call has an unknown outcome, and that a person must check whether it took effect.
@@ -137,13 +143,28 @@ pub(super) struct NewRequest {
     /// A fresh key that the guard has made. It also replaces a key under which a call has twice had no effect, because
     /// the service may be replaying a stored error.
     pub(super) generated_key: Option<String>,
+    pub(super) replay_form: ReplayForm,
+    /// Whether the client's SDK often times out after a few seconds, without a cancellation.
+    pub(super) may_time_out_early: bool,
     /// When the request reached the guard. A result or a warning delivered after this time cannot have influenced it.
     pub(super) arrived_at: Timestamp,
 }
 
+/// Whether a replayed success can reach a request as a success. Otherwise it comes as an error that says "It is done",
+/// which a retry loop takes for a failure.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) enum ReplayForm {
+    #[default]
+    Success,
+    /// The tool's output schema requires fields that only the server's own result has.
+    SuccessIfStored,
+    /// The request accepts only the handle of a [task](crate::guard).
+    Error,
+}
+
 impl NewRequest {
     /// Whether `--identity` applies to this request.
-    const fn may_run_only_once(&self) -> bool {
+    pub(super) const fn may_run_only_once(&self) -> bool {
         self.identity_digest.is_some()
     }
 }

@@ -4,6 +4,7 @@
 mod file;
 mod liveness;
 mod row;
+mod search;
 mod server;
 mod table;
 
@@ -169,5 +170,11 @@ impl JournalStore for Journal {
         work: impl FnOnce(&mut dyn JournalTable) -> Result<T>,
     ) -> Result<T> {
         self.with_calls_table(durability, |calls| work(calls))
+    }
+
+    fn read<T>(&self, work: impl FnOnce(&dyn JournalTable) -> Result<T>) -> Option<T> {
+        // Opening the file may have to wait, so that is left to the next transaction.
+        let open = self.open.as_ref()?;
+        work(&CallsTable { connection: &open.connection, server: &self.server, liveness: &open.liveness }).ok()
     }
 }

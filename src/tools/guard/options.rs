@@ -26,7 +26,8 @@ pub struct Options {
     /// Time after which the client stops waiting [default: 59s]
     ///
     /// If you set it, the guard assumes that the client does not see a result that arrives later. Set it just below the
-    /// client's own timeout if the client times out without cancelling, or if it waits much longer than 59 s.
+    /// client's own timeout if the client times out without cancelling, or if it waits much longer than 59 s. Without
+    /// it, the Python SDK's repeat of a call that took over 4.5 s gets one warning.
     #[arg(long, value_name = "TIME", value_parser = parse_timeout)]
     client_timeout: Option<SimDuration>,
     /// Resend a retry under the first call's key
@@ -45,8 +46,8 @@ pub struct Options {
     /// Calls with equal values run at most once in 7 days. Any error but a rejection leaves the call's outcome
     /// unknown. Calls with other values are always forwarded. May be repeated for other tools.
     ///
-    /// Calls match only if the server's command line is the same. If a release changes its folder or its flags, start
-    /// the server through a script at a fixed absolute path.
+    /// That holds only while the server's command line stays the same. If a release changes its folder or its flags,
+    /// start the server through a script at a fixed absolute path.
     #[arg(long = "identity", value_name = "TOOL=ARG,...", value_parser = parse_identity)]
     identities: Vec<Identity>,
     /// Do not guard tools that match, such as "get_*"
@@ -88,19 +89,22 @@ impl Options {
         self.identities.iter().find(|identity| identity.tool == tool).map(|identity| identity.arguments.as_slice())
     }
 
+    pub(super) const fn states_client_timeout(&self) -> bool {
+        self.client_timeout.is_some()
+    }
+
     pub(super) fn settings(&self, client: Client) -> Settings {
         let client_timeout_micros = match self.client_timeout {
             Some(timeout) => timeout.as_ms().cast_signed() * MILLISECOND,
             None => DEFAULT_CLIENT_TIMEOUT,
         };
-        let is_timeout_guessed = self.client_timeout.is_none();
         Settings {
             client,
             safety: SafetyOptions { trust_keys: self.trust_keys, is_strict: self.strict },
             client_timeout_micros,
             // Does the client see a reply that comes after the timeout? If the timeout is only our guess, the client
             // may well still be waiting, so the guard assumes that it does. `--strict` takes no such risk.
-            assumes_late_replies_are_read: is_timeout_guessed && !self.strict,
+            assumes_late_replies_are_read: !self.states_client_timeout() && !self.strict,
         }
     }
 }

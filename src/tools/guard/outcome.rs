@@ -12,6 +12,7 @@
 //! | "Input validation error: 'to' is required" | true | `Rejected` | No |
 //! | "no such folder" | true | `Failed` | Perhaps, before the error |
 //! | "Error executing tool send" | true | `ErrorWithoutCause` | Unclear, as the cause may be a timeout |
+//! | "Function failed" | true | `VagueError` | Unclear, but less likely, as many ordinary errors are vague too |
 //! | "It may have been sent" | true | `ErrorWithoutCause` | Unclear, as the verb may not be the call's own |
 //! | "Request timed out" | false | `ReadsLikeTimeout` | Unclear: without the flag, the text may be stored data |
 //! | "Request timed out" | true | `Unknown` | The timeout is real, so a person must check |
@@ -51,6 +52,7 @@ pub(super) fn classify(response: &Message, call: CallInfo<'_>, is_strict: bool) 
         ResponseKind::Rejection => SendOutcome::Rejected,
         ResponseKind::OrdinaryError => SendOutcome::Failed,
         ResponseKind::AmbiguousError if reading.reason.hides_cause_or_outcome() => SendOutcome::ErrorWithoutCause,
+        ResponseKind::AmbiguousError if reading.reason == Reason::VagueError => SendOutcome::VagueError,
         // The text may be mere data, as with "Closed issue #12: Login timed out" in a result without `isError`.
         ResponseKind::AmbiguousError if reading.is_guess() => SendOutcome::ReadsLikeTimeout,
         ResponseKind::AmbiguousError => SendOutcome::Unknown,
@@ -129,14 +131,13 @@ pub(super) fn may_mean_not_found(message: &str) -> bool {
 ///
 /// - `TimeoutOrBrokenConnection`: the text names a timeout, a broken connection or a server error.
 /// - `CallerGotNoResult`: the cause is not known, but the client has no result, even if the guard has just sent one.
+/// - `NoReason`: there is no text, as with the C# SDK and with Stop in VS Code.
 /// - `Other`: the text proves nothing, so the client may have the result.
 pub(super) fn cancellation_reason(stated_reason: &Value) -> CancellationReason {
     let text = stated_reason.as_str().unwrap_or_default().trim();
     let reason = reader::classify(RawResponse::ClientError(text), CallInfo::default()).reason;
     if text.is_empty() {
-        // The C# SDK never gives a reason, so the guard cannot tell its timeouts from a person's cancellations.
-        // It assumes that the client has no result, because otherwise a retry could pass as a new write.
-        CancellationReason::CallerGotNoResult
+        CancellationReason::NoReason
     } else if matches!(reason, Reason::Timeout | Reason::Disconnect | Reason::ServerError(_)) {
         CancellationReason::TimeoutOrBrokenConnection
     } else if proves_missing_result(text) {
@@ -189,6 +190,7 @@ mod tests {
             (text("Error: no such folder", false), SendOutcome::Failed, SendOutcome::Unknown),
             (text("Request timed out", false), SendOutcome::ReadsLikeTimeout, SendOutcome::Unknown),
             (text("Error executing tool send", true), SendOutcome::ErrorWithoutCause, SendOutcome::Unknown),
+            (text("Error: Function failed.", true), SendOutcome::VagueError, SendOutcome::Unknown),
             (text("HTTP 404, but it may have been filed", true), SendOutcome::ErrorWithoutCause, SendOutcome::Unknown),
             (text("The file may have been moved", true), SendOutcome::ErrorWithoutCause, SendOutcome::Unknown),
             (text("It may have been processed", true), SendOutcome::Unknown, SendOutcome::Unknown),
@@ -209,8 +211,8 @@ mod tests {
     #[test]
     fn a_cancellation_is_a_timeout_only_if_it_names_one() {
         for (reason, expected) in [
-            (Value::Null, CancellationReason::CallerGotNoResult),
-            (" ".into(), CancellationReason::CallerGotNoResult),
+            (Value::Null, CancellationReason::NoReason),
+            (" ".into(), CancellationReason::NoReason),
             ("caller cancelled".into(), CancellationReason::CallerGotNoResult),
             ("context canceled".into(), CancellationReason::CallerGotNoResult),
             ("DeferredCoroutine was cancelled".into(), CancellationReason::CallerGotNoResult),

@@ -68,6 +68,7 @@ pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize) -> Result<
         transport: Transport::start(&options.command).map_err(ErrorKind::Server)?,
         journal: Journal::for_guard(journal, ServerIdentity::new(&options.command), settings.client.process),
         coordinator: Coordinator::new(settings),
+        handshake_client_name: None,
         tool_catalog: ToolCatalog::default(),
         tool_discovery: ToolDiscovery::default(),
         questions: Questions::default(),
@@ -104,6 +105,8 @@ struct Proxy<'a> {
     /// The guard's own requests have ids that consist of this prefix and `id_count`.
     id_prefix: String,
     id_count: u64,
+    /// The name that the client gave in `initialize`.
+    handshake_client_name: Option<String>,
 
     // The guarded calls.
     journal: Journal,
@@ -128,6 +131,7 @@ struct Proxy<'a> {
     background_task_schemas: BackgroundTaskSchemas,
 }
 
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 struct OpenSend {
     send_id: SendId,
     request: Rc<ToolRequest>,
@@ -140,6 +144,8 @@ struct OpenSend {
     is_cancelled: bool,
     /// Whether the server has reported a success for another send of the same call.
     has_other_send_succeeded: bool,
+    /// Whether the call's latest send from this guard was a resend, so that only one of its successes is an effect.
+    is_call_resent: bool,
 }
 
 /// A request that passed unchanged.
@@ -209,7 +215,7 @@ impl Proxy<'_> {
 
     fn submit(&mut self, request: Rc<ToolRequest>) {
         let id = request.message.id().to_string();
-        let new_request = request.to_new_request(self.options);
+        let new_request = request.to_new_request(self.options, self.handshake_client_name.as_deref());
         let action = self.coordinator.submit(&mut self.journal, id, request, new_request, now());
         self.perform(action);
     }
@@ -222,7 +228,11 @@ impl Proxy<'_> {
     fn perform(&mut self, actions: impl IntoIterator<Item = ProxyAction<Rc<ToolRequest>>>) {
         for action in actions {
             match action {
-                ProxyAction::Send { message: request, send_id, arguments, key } => {
+                ProxyAction::Send { message: request, send_id, arguments, key, is_resend } => {
+                    for earlier in self.open_sends.values_mut().filter(|earlier| earlier.send_id.call == send_id.call) {
+                        earlier.is_call_resent = is_resend;
+                    }
+
                     let id = self.new_guard_request_id();
                     self.transport.send_to_server(request.line_for_server(&id, &arguments, key.as_deref()));
                     let response_overdue_at = self.settings.response_overdue_at(now());
@@ -233,6 +243,7 @@ impl Proxy<'_> {
                         has_server_made_request: false,
                         is_cancelled: false,
                         has_other_send_succeeded: false,
+                        is_call_resent: is_resend,
                     };
                     self.open_sends.insert(id, send);
                 }

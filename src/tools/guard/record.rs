@@ -12,6 +12,7 @@
 //! | B replies to the client | `client_saw_result_at` is set | Be sent, as a new email |
 
 mod change;
+mod copies;
 mod delivery;
 mod ending;
 mod latest_request;
@@ -24,20 +25,24 @@ mod warnings;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 pub(super) use self::change::{MessageNumber, RecordChange};
+pub(super) use self::delivery::ReplyTiming;
 pub(super) use self::latest_request::RequestStatus;
 pub(super) use self::origin::{Client, RecordedDirectory, RecordedEnvironment};
 pub use self::resolution::Resolution;
 pub(super) use self::retention::FINISHED_CALL_RETENTION;
 pub(super) use self::state::{SendOutcome, State};
-pub(super) use self::warnings::Warning;
+pub(super) use self::warnings::{Warning, WarningKind};
 
 /// Microseconds since the Unix epoch. Processes compare these, so a monotonic clock would not do.
 pub(super) type Timestamp = i64;
 pub(super) type CallId = i64;
 /// A random number for each run of the guard. The OS reuses its own process ids.
 pub(super) type GuardProcessId = i64;
-/// A digest of a guard's working directory.
+/// A digest of a guard's working directory. It is never negative.
 pub(super) type DirectoryId = i64;
+
+/// Stands for any guard that has exited. No real id is negative.
+pub(super) const EXITED_PROCESS: GuardProcessId = -1;
 
 pub(super) const SECOND: i64 = 1_000_000;
 pub(super) const END_OF_TIME: Timestamp = Timestamp::MAX;
@@ -82,6 +87,8 @@ pub(super) struct Record {
     /// Whether the call was made with `--strict`, which makes a person check every outcome that is in doubt.
     pub(super) is_strict: bool,
     pub(super) started_at: Timestamp,
+    /// When the request that started the call reached the guard. It may then have had to wait.
+    pub(super) requested_at: Timestamp,
     /// The ID of the [task](crate::guard) that the server started for this call.
     pub(super) background_task_id: Option<String>,
     /// When the server may forget the task.
@@ -105,6 +112,11 @@ pub(super) struct Record {
     pub(super) client_may_have_given_up: bool,
     /// When the result reached the client.
     pub(super) client_saw_result_at: Option<Timestamp>,
+    /// Whether an SDK has cancelled a request with a reason that it sends only if its caller got no result. A delivered
+    /// reply clears this.
+    pub(super) was_cancelled_by_sdk: bool,
+    /// The guard in which a [copy](crate::guard) waits for this call. A copy is never the latest request.
+    pub(super) waiting_copy_process: Option<GuardProcessId>,
 
     // Whether a possible retry gets a warning.
     /// The end of the [warning period](crate::guard). This is `None` before a reply that starts one, and is cleared if
@@ -112,6 +124,12 @@ pub(super) struct Record {
     pub(super) warning_period_ends_at: Option<Timestamp>,
     /// Who has already had a warning, in that period or after a timeout, and so normally needs no second one.
     pub(super) warnings_given: Vec<Warning>,
+    /// Whether a different tool call has been sent from this call's directory since this call ended. A loop that
+    /// retries without reading its errors sends none.
+    pub(super) was_followed_by_other_call: bool,
+    /// Whether the client made this call despite a warning that the previous, identical call had been slow. Another
+    /// slow reply then needs no warning.
+    pub(super) is_repeat_of_slow_call: bool,
 
     // Limits on replaying the result.
     pub(super) replay_limit: ReplayLimit,
@@ -174,5 +192,6 @@ impl Record {
         self.response_overdue_at = END_OF_TIME;
         self.background_task_id = None;
         self.background_task_expires_at = None;
+        self.was_followed_by_other_call = false;
     }
 }

@@ -16,16 +16,18 @@ use serde_json::Value;
 
 pub(super) use self::digests::digest;
 use self::digests::{arguments_digest, encoded_answer_digests, identity_digest};
-use super::decision::NewRequest;
+use super::decision::{NewRequest, ReplayForm};
 use super::options::Options;
 use super::record::{Timestamp, now};
-use super::tools::{KeyArgument, Tool};
+use super::tools::{KeyArgument, SyntheticResultShape, Tool};
 use crate::evidence::reader;
 use crate::mcp::message::Message;
 use crate::mcp::raw_json::{self, with_member};
-use crate::mcp::{META_CAPABILITIES, META_VERSION};
+use crate::mcp::{META_CAPABILITIES, META_CLIENT, META_VERSION};
 
 const TASKS_EXTENSION: &str = "io.modelcontextprotocol/tasks";
+/// The name with which the Python SDK introduces itself, unless its caller gives another.
+const PYTHON_SDK_NAME: &str = "mcp";
 
 /// A call to a guarded tool, as the client sent it.
 #[derive(Debug)]
@@ -50,8 +52,9 @@ impl ToolRequest {
         Self { message, tool, key_name, arrived_at, has_user_declined_to_decide: false }
     }
 
-    /// The form in which the guard compares this request with earlier calls.
-    pub(super) fn to_new_request(&self, options: &Options) -> NewRequest {
+    /// The form in which the guard compares this request with earlier calls. `handshake_name` is the client's name in
+    /// `initialize`, which a stateless client does not send.
+    pub(super) fn to_new_request(&self, options: &Options, handshake_name: Option<&str>) -> NewRequest {
         let params = raw_json::member(&self.message.text, "params").and_then(raw_json::members).unwrap_or_default();
         let text = params.get("arguments").copied().filter(|text| *text != "null").unwrap_or("{}");
         // Arguments that are not an object, such as `[1]`, count as one nameless argument. The server will reject them,
@@ -69,6 +72,8 @@ impl ToolRequest {
         // With `--identity charge=invoice`, the argument `invoice` alone identifies an operation of the tool `charge`.
         let identity_names = options.identity_arguments(self.tool_name());
 
+        let client_name = self.message.meta()[META_CLIENT]["name"].as_str().or(handshake_name);
+
         NewRequest {
             tool: self.tool_name().to_owned(),
             arguments: text.to_owned(),
@@ -79,7 +84,19 @@ impl ToolRequest {
             // This replaces the client's key if a person has twice found that a call with that key had no effect. The
             // service may be replaying an error that it has stored under the key.
             generated_key,
+            replay_form: self.replay_form(),
+            may_time_out_early: client_name == Some(PYTHON_SDK_NAME) && !options.states_client_timeout(),
             arrived_at: self.arrived_at,
+        }
+    }
+
+    fn replay_form(&self) -> ReplayForm {
+        if self.requires_background_task() {
+            ReplayForm::Error
+        } else if matches!(self.tool.synthetic_result_shape, SyntheticResultShape::SpecificFields) {
+            ReplayForm::SuccessIfStored
+        } else {
+            ReplayForm::Success
         }
     }
 

@@ -7,9 +7,11 @@
 //! Most changes to the journal are a [`JournalUpdate`], such as "call 7 has finished, with this response". They
 //! are applied in the same way for both implementations.
 
-use super::decision::{EarlierCall, NewRequest};
+use super::decision::{DecisionInput, EarlierCall, NewRequest};
 use super::error::JournalError;
-use super::record::{CallId, Client, DirectoryId, GuardProcessId, Record, RecordChange, Resolution, Timestamp};
+use super::record::{
+    CallId, Client, DirectoryId, EXITED_PROCESS, GuardProcessId, Record, RecordChange, Resolution, State, Timestamp,
+};
 
 pub(super) type Result<T> = std::result::Result<T, JournalError>;
 
@@ -28,6 +30,9 @@ pub(super) trait JournalStore {
         durability: Durability,
         work: impl FnOnce(&mut dyn JournalTable) -> Result<T>,
     ) -> Result<T>;
+
+    /// Runs `work` without exclusive access, so that it never waits for another guard. `None` if that fails.
+    fn read<T>(&self, work: impl FnOnce(&dyn JournalTable) -> Result<T>) -> Option<T>;
 }
 
 /// The large fields of a record, as JSON text.
@@ -48,8 +53,8 @@ pub(super) enum RecordSelector {
         task_id: String,
         client: Client,
     },
-    /// All calls that have a [warning period](crate::guard).
-    AllWithWarningPeriod,
+    /// The calls from a directory whose [warning period](crate::guard) a later write can end.
+    AwaitingFix(DirectoryId),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -71,15 +76,18 @@ impl JournalUpdate {
 
     /// Tells earlier calls that a write from this working directory has succeeded, and may have fixed the cause of
     /// their errors. After "create folder", the repeat of a failed "write file" there needs no warning.
-    pub(super) const fn end_warning_periods_after_write(directory: Option<DirectoryId>, sent_at: Timestamp) -> Self {
-        Self::new(RecordSelector::AllWithWarningPeriod, RecordChange::LaterWriteSucceeded { directory, sent_at })
+    pub(super) const fn end_warning_periods_after_write(directory: DirectoryId, sent_at: Timestamp) -> Self {
+        Self::new(RecordSelector::AwaitingFix(directory), RecordChange::LaterWriteSucceeded { directory, sent_at })
     }
 }
 
 /// The records of the calls to one server.
 pub(super) trait JournalTable {
-    /// The records that can affect `request`, oldest first. It may include others of the same tool.
-    fn records_affecting(&self, request: &NewRequest) -> Result<Vec<Record>>;
+    /// The calls that can affect the decision, oldest first. It may include others of the same tool, also on other
+    /// servers.
+    fn calls_affecting(&self, input: &DecisionInput<'_>, now: Timestamp) -> Result<Vec<EarlierCall>>;
+    /// At least those records, of any server, that [`RecordChange::OtherCallSent`] from this client can change.
+    fn records_awaiting_other_call(&self, client: &Client, now: Timestamp) -> Result<Vec<Record>>;
     /// For [`RecordSelector::BackgroundTask`], this returns every call with that task id. [`Self::update`] then picks
     /// the client's.
     fn select(&self, selector: &RecordSelector) -> Result<Vec<Record>>;
@@ -88,6 +96,7 @@ pub(super) trait JournalTable {
     fn insert(&mut self, record: &Record, arguments: &str) -> Result<CallId>;
     /// Saves a record. The time until the record expires starts again.
     fn save(&mut self, record: &Record) -> Result<()>;
+    fn delete(&mut self, id: CallId) -> Result<()>;
     fn set_arguments(&mut self, id: CallId, arguments: &str) -> Result<()>;
     fn set_response(&mut self, id: CallId, response: Option<&str>) -> Result<()>;
     /// Marks the stored result of every call except `spared` as [outdated](crate::guard), so that it is not replayed to
@@ -116,8 +125,38 @@ pub(super) trait JournalTable {
         EarlierCall {
             current_state: record.state_at(now, is_alive),
             is_awaited_by_client: record.is_awaited_by_client(now, is_alive),
+            has_lost_its_request: record.has_lost_its_request(is_alive),
+            is_on_other_server: false,
             record,
         }
+    }
+
+    /// The records that change because a tool call of `client` goes to the server, in their new form. `request` is that
+    /// call, unless it is relayed.
+    fn records_changed_by_call(
+        &self,
+        client: &Client,
+        request: Option<&NewRequest>,
+        now: Timestamp,
+    ) -> Result<Vec<Record>> {
+        let change = RecordChange::OtherCallSent { directory: client.directory };
+        let mut changed = Vec::new();
+        for mut record in self.records_awaiting_other_call(client, now)? {
+            let is_same_call =
+                request.is_some_and(|request| request.tool == record.tool && request.is_same_operation(&record));
+            let state = record.state_at(now, |process| self.is_process_alive(process));
+            let has_ended = !matches!(state, State::Running | State::BackgroundTask);
+            if has_ended && !is_same_call && record.apply(&change) {
+                changed.push(record);
+            }
+        }
+        Ok(changed)
+    }
+
+    /// Records that a tool call of `client` goes to the server, which ends the [repeated warnings](crate::guard) about
+    /// other calls.
+    fn note_call_sent(&mut self, client: &Client, request: Option<&NewRequest>, now: Timestamp) -> Result<()> {
+        self.records_changed_by_call(client, request, now)?.iter().try_for_each(|record| self.save(record))
     }
 
     /// Applies a change to each record that its selector matches. There may be none, because records expire.
@@ -154,6 +193,12 @@ fn apply_to_record(
     update: &JournalUpdate,
 ) -> Result<()> {
     let had_confirmed_effect = record.state.has_confirmed_effect();
+    // A guard that has exited needs no warning of its own, so this warning can count for all clients.
+    if matches!(update.change, RecordChange::ClientWarned { .. })
+        && !journal.is_process_alive(record.latest_request_process)
+    {
+        record.latest_request_process = EXITED_PROCESS;
+    }
     // A record ignores a change that no longer applies, such as an error after a success.
     let is_change_accepted = record.apply(&update.change);
     if !is_change_accepted {
@@ -165,7 +210,8 @@ fn apply_to_record(
         RecordChange::SendEnded { outcome, .. } if outcome.state().is_success() => {
             journal.set_response(record.id, update.response.as_deref())?;
             // This write may have fixed the cause of earlier failures, whose repeats then need no warning.
-            journal.update(&JournalUpdate::end_warning_periods_after_write(record.directory.id(), record.started_at))
+            let Some(directory) = record.directory.id() else { return Ok(()) };
+            journal.update(&JournalUpdate::end_warning_periods_after_write(directory, record.started_at))
         }
         RecordChange::SendEnded { .. } | RecordChange::ServerForgotTask => {
             journal.set_response(record.id, update.response.as_deref())

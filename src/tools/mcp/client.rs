@@ -13,12 +13,11 @@ use serde_json::{Map, Value, json};
 use super::http::{SESSION_HEADER, VERSION_HEADER};
 use super::message::Message;
 use super::pending::fresh_id;
-use super::{META_CAPABILITIES, META_VERSION};
+use super::{META_CAPABILITIES, META_CLIENT, META_VERSION};
 
 /// The latest revision with a handshake.
 pub(crate) const HANDSHAKE_VERSION: &str = "2025-11-25";
 const STATELESS_VERSION: &str = "2026-07-28";
-const META_CLIENT: &str = "io.modelcontextprotocol/clientInfo";
 const PAGES_MAX: usize = 100;
 
 /// The values that a client repeats in each request of an MCP session.

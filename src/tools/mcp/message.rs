@@ -5,6 +5,8 @@ use serde_json::Value;
 use super::raw_json::{self, BYTE_ORDER_MARK};
 use crate::evidence::payload;
 
+/// `serde_json` parses up to 127 levels, of which `params` takes one. The object `arguments` is the first of these.
+pub(crate) const ARGUMENT_LEVELS_MAX: usize = 126;
 const TOOL_CALL: &str = "tools/call";
 /// The method names and prefixes that clients send, in any revision of MCP.
 const METHODS: [&str; 3] = ["initialize", "ping", "server/discover"];
@@ -77,6 +79,11 @@ impl Message {
     pub(crate) fn hides_tool_call(&self) -> bool {
         self.called_tool_name().is_none()
             && (self.is_unreadable_tool_call() || self.items().any(|item| item["method"] == TOOL_CALL))
+    }
+
+    /// Whether the message is a valid JSON object whose `params` are nested too deeply to be parsed.
+    pub(crate) fn has_too_deep_params(&self) -> bool {
+        raw_json::member(&self.text, "params").is_some_and(|params| raw_json::depth(params) > ARGUMENT_LEVELS_MAX + 1)
     }
 
     pub(crate) fn cancelled_id(&self) -> Option<&Value> {

@@ -36,6 +36,25 @@ fn join_members(members: impl IntoIterator<Item = (String, impl AsRef<str>)>) ->
     format!("{{{}}}", members.collect::<Vec<_>>().join(","))
 }
 
+/// The greatest number of nested arrays and objects in valid JSON.
+pub(super) fn depth(json: &str) -> usize {
+    let mut deepest = 0;
+    let mut level = 0;
+    let mut is_in_string = false;
+    let mut bytes = json.bytes();
+    while let Some(byte) = bytes.next() {
+        match byte {
+            b'\\' => _ = bytes.next(),
+            b'"' => is_in_string = !is_in_string,
+            b'[' | b'{' if !is_in_string => level += 1,
+            b']' | b'}' if !is_in_string => level -= 1,
+            _ => {}
+        }
+        deepest = deepest.max(level);
+    }
+    deepest
+}
+
 /// JSON text without white space, with sorted members, and with one spelling for each string and number.
 ///
 /// RFC 8785 would round numbers to 53 bits, and so merge calls that differ in a 64-bit id.

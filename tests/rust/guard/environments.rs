@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::json;
 
-use crate::guard::harness::{Guard, ONCE, Setup, assert_error, failure, mail, success};
+use crate::guard::harness::{Guard, ONCE, REPEATED, Setup, assert_error, failure, mail, success};
 
 fn two_databases(setup: &Setup, options: &[&str]) -> [Guard; 2] {
     ["staging", "production"].map(|database| setup.start_for(database, options))
@@ -37,9 +37,11 @@ fn an_unseen_result_is_neither_shared_nor_quoted() {
         staging.assert_quiet();
         for text in ["hello", "hi"] {
             let warning = production.intercepted("send", &mail(text));
-            assert_error(&warning, &["another environment", ONCE]);
+            let is_repeat_of_success = text == "hi" && result["isError"] != true;
+            assert_error(&warning, &["another environment", if is_repeat_of_success { REPEATED } else { ONCE }]);
             assert!(!warning.to_string().contains("private"), "{warning}");
         }
+        production.reads();
         assert_eq!(staging.intercepted("send", &mail("hi"))["_meta"]["idempotentReplayed"], true);
         production.completes("send", &mail("hi"), &success("sent"));
     }
@@ -58,7 +60,8 @@ fn a_call_is_not_sent_while_one_that_timed_out_elsewhere_still_runs() {
 
     // A warning counts only if it is written within the client's timeout, and a busy machine needs more than 100 ms.
     let mut patient = setup.start_for("production", &[]);
-    assert_error(&patient.intercepted("send", &mail("hi")), &["succeeded", ONCE]);
+    assert_error(&patient.intercepted("send", &mail("hi")), &["succeeded", REPEATED]);
+    patient.reads();
     assert!(patient.forwards("send", &mail("hi")));
 }
 
@@ -74,7 +77,8 @@ fn an_unknown_call_is_refused_in_every_environment_and_resent_only_in_its_own() 
         assert!(!refusal.to_string().contains("private"), "{refusal}");
     }
     setup.resolve("--applied");
-    assert_error(&production.intercepted("pay", &payment), &["took effect", ONCE]);
+    assert_error(&production.intercepted("pay", &payment), &["took effect", REPEATED]);
+    production.reads();
     production.completes("pay", &json!({ "amount": 5 }), &success("paid"));
 }
 

@@ -19,6 +19,8 @@ use crate::support;
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(120);
 /// The end of a warning after which the call is sent.
 pub(crate) const ONCE: &str = "call the tool again, and it will be sent";
+/// Part of the repeated warning, after which the call is still withheld.
+pub(crate) const REPEATED: &str = "a repeat gets this warning again";
 /// The advice for a person who is about to look for an effect.
 pub(crate) const WAIT: &str = "wait for slow requests and for the service's search";
 /// A server that relays to the test, through the socket that it inherits as standard error.
@@ -69,21 +71,46 @@ impl Setup {
         Guard::spawn(program, options, "server").listed()
     }
 
-    /// Makes the calls in the journal older.
+    /// The same for a server whose command has this name in it.
+    pub(crate) fn start_server(&self, name: &str, options: &[&str]) -> Guard {
+        Guard::spawn(self.program(), options, name).listed()
+    }
+
     pub(crate) fn pass_minutes(&self, minutes: i64) {
-        let statement = "UPDATE calls SET started_at = started_at - ?1, replay_until = replay_until - ?1, \
-            held_until = held_until - ?1, task_expires_at = task_expires_at - ?1, deadline = max(0, deadline - ?1)";
-        rusqlite::Connection::open(self.journal()).unwrap().execute(statement, [minutes * 60_000_000]).unwrap();
+        self.pass_seconds(minutes * 60);
+    }
+
+    /// Makes the calls in the journal older, with their warnings.
+    pub(crate) fn pass_seconds(&self, seconds: i64) {
+        let statement = "UPDATE calls SET started_at = started_at - ?1, requested_at = requested_at - ?1, \
+            replay_until = replay_until - ?1, \
+            held_until = held_until - ?1, task_expires_at = task_expires_at - ?1, deadline = max(0, deadline - ?1), \
+            warnings = (SELECT json_group_array(json_set(value, '$.at', value ->> 'at' - ?1)) \
+                FROM json_each(warnings))";
+        rusqlite::Connection::open(self.journal()).unwrap().execute(statement, [seconds * 1_000_000]).unwrap();
+    }
+
+    /// Lets every call have been requested this long ago, and changes none of its other times.
+    pub(crate) fn set_age_of_calls(&self, seconds: i64) {
+        let now = i64::try_from(UNIX_EPOCH.elapsed().unwrap().as_micros()).unwrap();
+        let statement = "UPDATE calls SET requested_at = ?1 WHERE requested_at < ?2";
+        let journal = rusqlite::Connection::open(self.journal()).unwrap();
+        journal.execute(statement, [now - seconds * 1_000_000, now]).unwrap();
+    }
+
+    /// Waits until every call in the journal meets an SQL condition.
+    pub(crate) fn wait_until(&self, condition: &str) {
+        let journal = rusqlite::Connection::open(self.journal()).unwrap();
+        let began = Instant::now();
+        while journal.prepare(&format!("SELECT 1 FROM calls WHERE NOT ({condition})")).unwrap().exists([]).unwrap() {
+            assert!(began.elapsed() < TIMEOUT, "a call never had {condition}");
+            thread::sleep(Duration::from_millis(5));
+        }
     }
 
     /// Waits until the journal shows that the client of every call has given up or left.
     pub(crate) fn wait_until_no_client_waits(&self) {
-        let journal = rusqlite::Connection::open(self.journal()).unwrap();
-        let began = Instant::now();
-        while journal.prepare("SELECT 1 FROM calls WHERE deadline != 0").unwrap().exists([]).unwrap() {
-            assert!(began.elapsed() < TIMEOUT, "a client still waits");
-            thread::sleep(Duration::from_millis(5));
-        }
+        self.wait_until("deadline = 0");
     }
 
     /// Waits until every client timeout in the journal has expired.
@@ -238,6 +265,12 @@ impl Guard {
         self.respond(&request, result);
         assert_eq!(self.client_receives(), json!({ "jsonrpc": "2.0", "id": id, "result": result }));
         request["params"]["arguments"].clone()
+    }
+
+    /// Calls a tool that only reads, which ends the repeated warning.
+    #[track_caller]
+    pub(crate) fn reads(&mut self) {
+        self.completes("read", &json!({}), &success("nothing"));
     }
 
     /// Sends a request that must reach the server, which returns `result`. Returns what the client receives.

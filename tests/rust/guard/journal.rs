@@ -8,7 +8,7 @@ use std::process::Command;
 use rusqlite::Connection;
 use serde_json::json;
 
-use crate::guard::harness::{Guard, Setup, assert_error, assert_replay, failure, mail, success};
+use crate::guard::harness::{Guard, REPEATED, Setup, assert_error, assert_replay, failure, mail, success};
 use crate::support;
 
 /// Leaves a closed journal with one unknown call.
@@ -32,7 +32,7 @@ fn an_unusable_journal_refuses_writes_passes_reads_and_stays_unchanged() {
     }
     type Damage = fn(&Path);
     let cases: [(Damage, &str); 6] = [
-        (|path| execute(path, "PRAGMA user_version = 5"), "newer retryscope"),
+        (|path| execute(path, "PRAGMA user_version = 6"), "newer retryscope"),
         (|path| execute(path, "PRAGMA application_id = 0"), "not a guard journal"),
         (|path| fs::write(path, "x").unwrap(), "not a guard journal"),
         (|path| fs::write(path, "notes\n".repeat(100)).unwrap(), "not a guard journal"),
@@ -145,6 +145,8 @@ fn a_suggested_command_names_the_journal() {
 }
 
 const FORMAT: &str = "SELECT name || type FROM pragma_table_info('calls') UNION SELECT name FROM sqlite_schema";
+
+const INDEXES: &str = "SELECT sql FROM sqlite_schema WHERE type = 'index' ORDER BY name";
 
 /// Earlier releases did not record environments, so their results are neither shared nor quoted.
 const NOT_SHOWN: &str = "its response is not shown";
@@ -277,7 +279,7 @@ fn a_version_3_journal_is_upgraded_whole() {
 /// Release fc4156b8 wrote the fixture in the directory `/` with only the variable `PATH`, with a call in each state,
 /// and was then killed. Never regenerate it.
 #[test]
-fn a_version_4_journal_opens_unchanged() {
+fn a_version_4_journal_is_upgraded_whole() {
     const CALLS: &str = "SELECT json_array(id, server, server_name, tool, operation, identity, key, directory, state, \
         is_strict, started_at, task, sender, send, is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, \
         seen_at, held_until, replay_until, environment_salt, environment_hash, inputs, has_failed_key, task_expires_at, \
@@ -308,6 +310,37 @@ fn a_version_4_journal_opens_unchanged() {
         assert_eq!(guard.completes("pay", &json!({ "amount": amount }), &success("paid"))["idempotency_key"], key);
     }
     guard.completes("send", &mail("hidden"), &success("sent"));
+}
+
+/// Release 0.1.13 wrote the fixture in the directory `/` with only the variable `PATH`, and was then killed. Never
+/// regenerate it.
+#[test]
+fn the_calls_of_the_last_version_4_release_get_the_repeated_warning() {
+    let setup = with_fixture("journal-c728acd9.db");
+    let listed: Vec<_> = setup.unresolved().iter().map(|call| call["id"].clone()).collect();
+    assert_eq!(listed, ["1", "5"]);
+    assert_eq!(query(&setup, FORMAT), query(&with_unknown_call(), FORMAT));
+    assert_eq!(query(&setup, INDEXES), query(&with_unknown_call(), INDEXES));
+    // These two have caused their warning, so calls with other arguments no longer load them.
+    assert_eq!(query(&setup, "SELECT '' || id FROM calls WHERE others_until < started_at + 60000000"), ["1", "3"]);
+    let start = |server| {
+        let mut program = setup.program();
+        program.current_dir("/").env_clear().env("PATH", "/usr/bin:/bin").arg("--journal").arg(setup.journal());
+        Guard::spawn(program, &[], server).listed()
+    };
+    let [mut same, mut next_release] = [start("server"), start("next release")];
+
+    assert_error(&same.intercepted("send", &mail("ambiguous")), &["unknown: escalate"]);
+    for _ in 0..2 {
+        assert_error(&same.intercepted("send", &mail("hidden")), &["hides its cause", REPEATED]);
+        assert_error(&next_release.intercepted("send", &mail("ambiguous")), &[REPEATED]);
+        assert_error(&next_release.intercepted("log", &mail("running")), &[REPEATED]);
+    }
+    assert_error(&same.intercepted("note", &mail("other")), &["was stopped"]);
+    same.completes("read", &json!({}), &success("no mail"));
+    for (tool, text) in [("send", "hidden"), ("order", "warned")] {
+        same.completes(tool, &mail(text), &success("sent"));
+    }
 }
 
 /// Release 6a7b9910 wrote the fixture in the directory `/` with only the variable `PATH`. The result of its one call

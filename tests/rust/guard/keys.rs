@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use serde_json::{Value, json};
 
-use crate::guard::harness::{Guard, ONCE, Setup, assert_error, failure, success};
+use crate::guard::harness::{Guard, REPEATED, Setup, assert_error, failure, success};
 
 /// Stores each result under its key, even an error, as Stripe does.
 #[derive(Default)]
@@ -63,7 +63,8 @@ fn a_resend_returns_the_first_result_only_if_it_may_be_shared() {
         if is_shared {
             assert_eq!(result, success("payment 1"));
         } else {
-            assert_error(&result, &["payment 1", ONCE]);
+            assert_error(&result, &["payment 1", REPEATED]);
+            guard.reads();
             assert_eq!(service.pay(&mut guard, 1, key), success("payment 2"));
         }
     }
@@ -77,7 +78,7 @@ fn a_resend_that_fails_or_times_out_does_not_make_an_old_result_recent() {
     service.loses_response = true;
     assert_error(&service.pay(&mut guard, 1, None), &["504"]);
     guard.times_out("pay", &json!({ "amount": 1 }));
-    assert_error(&service.pay(&mut guard, 1, None), &["payment 1", ONCE]);
+    assert_error(&service.pay(&mut guard, 1, None), &["payment 1", REPEATED]);
     assert_eq!(service.effects, [1]);
 }
 

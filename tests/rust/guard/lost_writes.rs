@@ -3,7 +3,7 @@
 use rusqlite::Connection;
 use serde_json::json;
 
-use crate::guard::harness::{Guard, ONCE, Setup, assert_error, assert_replay, failure, mail, success};
+use crate::guard::harness::{Guard, ONCE, REPEATED, Setup, assert_error, assert_replay, failure, mail, success};
 
 /// A guard whose call "on" has succeeded after the client timed out.
 fn with_unseen_success(setup: &Setup, options: &[&str]) -> Guard {
@@ -17,6 +17,14 @@ fn with_unseen_success(setup: &Setup, options: &[&str]) -> Guard {
 #[track_caller]
 fn assert_withheld_once(guard: &mut Guard, earlier_result: &str) {
     assert_error(&guard.intercepted("send", &mail("on")), &["not sent", earlier_result, ONCE]);
+    guard.completes("send", &mail("on"), &success("is on again"));
+}
+
+/// The same, if no different call has been sent from this directory since the earlier call ended.
+#[track_caller]
+fn assert_withheld_until_read(guard: &mut Guard, earlier_result: &str) {
+    assert_error(&guard.intercepted("send", &mail("on")), &["not sent", earlier_result, REPEATED]);
+    guard.reads();
     guard.completes("send", &mail("on"), &success("is on again"));
 }
 
@@ -54,7 +62,7 @@ fn so_does_a_write_in_a_batch_or_from_another_directory() {
     let setup = Setup::new();
     let mut guard = with_unseen_success(&setup, &[]);
     setup.start_in("project", &[]).completes("order", &json!({}), &success("ok"));
-    assert_withheld_once(&mut guard, "is on");
+    assert_withheld_until_read(&mut guard, "is on");
 }
 
 #[test]
@@ -76,7 +84,7 @@ fn a_write_while_the_journal_is_locked_still_ends_the_replay() {
     other.execute_batch("BEGIN IMMEDIATE").unwrap();
     guard.completes("set", &json!({}), &success("is off"));
     drop(other);
-    assert_withheld_once(&mut guard, "is on");
+    assert_withheld_until_read(&mut guard, "is on");
 }
 
 #[test]
@@ -88,13 +96,13 @@ fn a_result_is_replayed_for_ten_minutes() {
         if is_replayed {
             assert_replay(&guard.intercepted("send", &mail("on")), "is on");
         } else {
-            assert_withheld_once(&mut guard, "is on");
+            assert_withheld_until_read(&mut guard, "is on");
         }
     }
 }
 
 #[test]
-fn a_call_that_joins_after_another_write_is_shown_the_result_and_withheld_once() {
+fn a_call_that_joins_after_another_write_is_shown_the_result_and_withheld() {
     for is_same_process in [true, false] {
         let setup = Setup::new();
         let mut first = setup.start(&[]);
@@ -106,7 +114,8 @@ fn a_call_that_joins_after_another_write_is_shown_the_result_and_withheld_once()
         retrying.assert_quiet();
         first.respond(&request, &success("is on"));
         let retrying = if is_same_process { &mut first } else { &mut second };
-        assert_error(&retrying.result_of(retry), &["is on", "Another write", ONCE]);
+        assert_error(&retrying.result_of(retry), &["is on", "Another write", REPEATED]);
+        retrying.reads();
         retrying.completes("send", &mail("on"), &success("is on again"));
     }
 }
@@ -124,8 +133,10 @@ fn a_persons_confirmation_is_replayed_on_the_same_terms() {
         setup.resolve("--applied");
         if is_replayed {
             assert_eq!(guard.intercepted("send", &mail("on"))["isError"], false);
-        } else {
+        } else if has_later_write {
             assert_withheld_once(&mut guard, "took effect");
+        } else {
+            assert_withheld_until_read(&mut guard, "took effect");
         }
     }
 }
@@ -149,7 +160,7 @@ fn a_write_that_was_sent_earlier_and_ends_later_ends_the_replay() {
             guard.result_of(id);
         }
         guard.assert_quiet();
-        assert_withheld_once(&mut guard, "is on");
+        assert_withheld_until_read(&mut guard, "is on");
     }
 }
 
@@ -158,7 +169,7 @@ fn a_result_that_a_warning_has_shown_is_not_replayed() {
     let setup = Setup::new();
     let mut guard = with_unseen_success(&setup, &[]);
     assert_error(&guard.intercepted("send", &mail("enable")), &["is on"]);
-    assert_withheld_once(&mut guard, "is on");
+    assert_withheld_until_read(&mut guard, "is on");
 }
 
 #[test]
@@ -181,6 +192,7 @@ fn a_result_is_shared_only_with_a_call_that_has_the_same_answers() {
         let mut guard = setup.start(&[]);
         let first = guard.request("tools/call", &answering("red"));
         let request = guard.server_receives();
+        setup.pass_seconds(1);
         let second = guard.request("tools/call", &answering(colour));
         guard.assert_quiet();
         guard.respond(&request, &success("painted red"));

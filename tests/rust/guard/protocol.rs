@@ -235,3 +235,25 @@ fn white_space_does_not_cut_a_quoted_response_short() {
     guard.result_of(id);
     assert_error(&guard.intercepted("send", &mail("a")), &["timed out id 7"]);
 }
+
+#[test]
+fn the_refusal_of_deep_arguments_names_the_limit() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    let call = |id: u32, levels: usize| {
+        let [open, close] = ["[", "]"].map(|bracket| bracket.repeat(levels - 1));
+        let params = format!(r#"{{"name":"send","arguments":{{"to":{open}"[[\""{close}}}}}"#);
+        format!(r#"{{"jsonrpc":"2.0","id":{id},"method":"tools/call","params":{params}}}"#)
+    };
+
+    guard.client_sends(&call(1, 126));
+    assert!(guard.server_line().contains(&"[".repeat(125)));
+
+    for (id, levels) in [(2, 127), (3, 200), (4, 100_000)] {
+        guard.client_sends(&call(id, levels));
+        let refusal = guard.client_receives();
+        assert_eq!(refusal["id"], id);
+        assert!(refusal["error"]["message"].as_str().unwrap().contains("at most 126 levels"), "{refusal}");
+    }
+    guard.assert_quiet();
+}

@@ -137,3 +137,37 @@ fn import_does_not_take_the_replay_of_two_sends_for_a_single_effect() {
 
     assert_eq!(strict_status(&messages.collect::<Value>().to_string(), &[]), 1);
 }
+
+#[test]
+fn three_sends_under_a_trusted_key_log_nothing_after_the_record_has_expired() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&["--trust-keys"]);
+    let payment = json!({ "amount": 5 });
+    let sends = [(); 3].map(|()| guard.times_out("pay", &payment));
+    rusqlite::Connection::open(setup.journal()).unwrap().execute_batch("DELETE FROM calls").unwrap();
+
+    for send in &sends {
+        guard.respond(send, &success("paid"));
+    }
+    guard.assert_quiet();
+
+    // A refused batch is logged, so it shows that nothing was logged before.
+    guard.client_sends(r#"[{"method":"tools/call","params":{"name":"send"}}]"#);
+    assert!(guard.log_line().contains("a message was not sent"));
+}
+
+#[test]
+fn a_send_after_an_early_finding_is_logged_even_under_a_trusted_key() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&["--trust-keys"]);
+    let payment = json!({ "amount": 5 });
+    let [first, _resend] = [(); 2].map(|()| guard.times_out("pay", &payment));
+    setup.resolve("--not-applied");
+    guard.completes("pay", &payment, &success("paid"));
+    guard.assert_quiet();
+    rusqlite::Connection::open(setup.journal()).unwrap().execute_batch("DELETE FROM calls").unwrap();
+
+    guard.respond(&first, &success("paid"));
+
+    assert!(guard.log_line().contains("both sends of call 1 to pay succeeded"));
+}

@@ -89,6 +89,7 @@ fn parallel_calls_run_unless_they_are_the_same_operation() {
     let mut guard = setup.start(&[]);
     let (other, other_request) = guard.forwarded("send", &mail("other"));
     let (first, request) = guard.forwarded("send", &mail("hi"));
+    setup.pass_seconds(1);
     let twin = guard.call("send", &mail("hi"));
     guard.assert_quiet();
     guard.respond(&other_request, &success("sent 2"));
@@ -127,12 +128,15 @@ fn after_applied_one_retry_is_told_that_it_is_done_whatever_the_output_schema() 
         let result = guard.intercepted(tool, &mail("hi"));
         assert!(result["isError"] == is_error && result.to_string().contains("took effect"), "{result}");
         assert_eq!(result["structuredContent"].is_object(), is_structured, "{result}");
+        if is_error {
+            guard.reads();
+        }
         guard.completes(tool, &mail("hi"), &json!({ "content": [], "structuredContent": { "id": 1, "result": "" } }));
     }
 }
 
 #[test]
-fn applied_promises_nothing_because_the_repeat_of_an_old_call_is_sent_after_one_warning() {
+fn applied_promises_nothing_because_the_repeat_of_an_old_call_is_sent_after_a_warning_and_a_read() {
     let setup = Setup::new();
     setup.start(&[]).completes("send", &mail("hi"), &failure("502 Bad Gateway"));
     setup.pass_minutes(11);
@@ -145,6 +149,7 @@ fn applied_promises_nothing_because_the_repeat_of_an_old_call_is_sent_after_one_
     );
     let mut guard = setup.start(&[]);
     assert!(!guard.forwards("send", &mail("hi")));
+    guard.reads();
     assert!(guard.forwards("send", &mail("hi")));
 }
 
@@ -265,6 +270,7 @@ fn two_guards_share_the_calls_of_one_server_only() {
     let mut first = setup.start(&[]);
     let mut second = setup.start(&[]);
     let (id, request) = first.forwarded("send", &mail("hi"));
+    setup.pass_seconds(1);
     let twin = second.call("send", &mail("hi"));
     second.assert_quiet();
     Guard::spawn(setup.program(), &[], "another").listed().completes("send", &mail("hi"), &success("elsewhere"));

@@ -8,6 +8,7 @@
 //! | had no effect | `SendAsNewWrite` | `Send` it as a new write |
 //! | is still running | `Join` | `Join` call 7, `Wait` until it ends, and `Reply` with its response |
 //! | is still running, but `delete(a)` followed | `Join` | `Join` call 7, `Wait` until it ends, and decide again |
+//! | has only just started | `JoinAsCopy` | `Join` call 7, `Wait` until it ends, and decide again after a success |
 //! | has succeeded | `Replay` | `Reply` with the stored response |
 //! | has succeeded, but `delete(a)` followed | `WithholdAndWarn` | `Reply` with a warning that this may be a repeat |
 //! | has an unknown outcome | `RefuseUntilResolved` | `Reply` that a person must check call 7 |
@@ -23,9 +24,9 @@ mod new_write;
 mod obstacles;
 
 use super::{CallBinding, ClientLearns, PendingRequest, ReplyContent, RequestRole, Settings};
-use crate::guard::decision::{Decision, DecisionInput, EarlierCall, ResultSharing};
+use crate::guard::decision::{Decision, DecisionInput, EarlierCall, ReplayForm, ResultSharing};
 use crate::guard::error::JournalError;
-use crate::guard::record::{CallId, ReplayLimit, State, Timestamp};
+use crate::guard::record::{CallId, Record, ReplayLimit, State, Timestamp};
 use crate::guard::store::{JournalTable, RecordSelector, Result};
 
 /// What the guard must do with a request.
@@ -35,7 +36,7 @@ pub(super) enum AdmissionStep {
     /// Let the request wait for a call that is running.
     Join(CallBinding),
     /// Send these arguments and this key to the server, and let the request wait for the response.
-    Send { binding: CallBinding, arguments: String, key: Option<String> },
+    Send { binding: CallBinding, arguments: String, key: Option<String>, is_resend: bool },
     /// Reply to the client. Once the reply is written, the journal records what the client has learned, such as
     /// "call 7 has succeeded".
     Reply(ReplyContent, ClientLearns),
@@ -47,8 +48,10 @@ pub(super) fn next_step<Message>(
     settings: Settings,
     now: Timestamp,
 ) -> Result<AdmissionStep> {
+    let mut admission = Admission { journal, request, settings, now };
     if let Some(binding) = request.binding {
-        match check_awaited_call(journal, binding, now)? {
+        match check_awaited_call(admission.journal, binding, now)? {
+            AwaitedCallStatus::FirstRequestLost(earlier) => return admission.join(&earlier, binding.sharing),
             AwaitedCallStatus::StillRunning => return Ok(AdmissionStep::Wait),
             AwaitedCallStatus::Answered(answer, client_learns) => {
                 return Ok(AdmissionStep::Reply(answer, client_learns));
@@ -57,7 +60,7 @@ pub(super) fn next_step<Message>(
         }
     }
 
-    let step = Admission { journal, request, settings, now }.decide_and_save()?;
+    let step = admission.decide_and_save()?;
     let is_turned_down = matches!(
         step,
         AdmissionStep::Reply(ReplyContent::RefusedUntilResolved(_) | ReplyContent::WithheldWithWarning(_), _)
@@ -66,7 +69,7 @@ pub(super) fn next_step<Message>(
         // The request has waited for call 7, but gets a warning or a refusal instead of its result. Record that the
         // request no longer waits, with the same update as when a client gives up. Otherwise the client's next
         // request would find call 7 still awaited, as if its result were about to be delivered.
-        journal.update(&binding.gave_up_update())?;
+        admission.journal.update(&binding.gave_up_update())?;
     }
     Ok(step)
 }
@@ -77,6 +80,8 @@ enum AwaitedCallStatus {
     /// The call has ended, and the request gets this reply.
     Answered(ReplyContent, ClientLearns),
     NoUsableResponse,
+    /// The request is a copy, and can now take the place of the first request.
+    FirstRequestLost(Box<EarlierCall>),
 }
 
 fn check_awaited_call(journal: &dyn JournalTable, binding: CallBinding, now: Timestamp) -> Result<AwaitedCallStatus> {
@@ -84,19 +89,24 @@ fn check_awaited_call(journal: &dyn JournalTable, binding: CallBinding, now: Tim
         // The call has ended in another guard, and its record expired before this guard looked.
         return Ok(AwaitedCallStatus::Answered(ReplyContent::EndedElsewhereAndDeleted, ClientLearns::NothingToRecord));
     };
+    // If a call had no effect, the next identical write reuses its record, and sets a new start time. The stored
+    // response then belongs to that later write.
+    let is_record_reused = record.started_at != binding.call_started_at;
+    if binding.is_copy()
+        && !is_record_reused
+        && record.has_lost_its_request(|process| journal.is_process_alive(process))
+    {
+        return Ok(AwaitedCallStatus::FirstRequestLost(Box::new(journal.with_current_state(record, now))));
+    }
+
     // Wait only while the guard that sent the call is alive. A guard that dies leaves its call marked as `Running`.
     if record.state == State::Running && journal.is_process_alive(record.sending_process) {
         return Ok(AwaitedCallStatus::StillRunning);
     }
 
     // A request that may not share the call's response has waited only so that its warning can say how the call ended.
-    if binding.sharing == ResultSharing::Denied {
-        return Ok(AwaitedCallStatus::NoUsableResponse);
-    }
-    // If a call had no effect, the next identical write reuses its record, and sets a new start time. The stored
-    // response then belongs to that later write.
-    let is_record_reused = record.started_at != binding.call_started_at;
-    if is_record_reused {
+    let is_first_requests_success = binding.is_copy() && record.state.may_be_success();
+    if binding.sharing == ResultSharing::Denied || is_first_requests_success || is_record_reused {
         return Ok(AwaitedCallStatus::NoUsableResponse);
     }
     // The response is only the ID of a background job on the server, and that job was cancelled or has expired.
@@ -121,20 +131,24 @@ struct Admission<'a, Message> {
 }
 
 impl<Message> Admission<'_, Message> {
-    fn decide_and_save(mut self) -> Result<AdmissionStep> {
-        let related = self.journal.records_affecting(&self.request.incoming)?;
-        let earlier_calls: Vec<_> =
-            related.into_iter().map(|record| self.journal.with_current_state(record, self.now)).collect();
+    fn decide_and_save(&mut self) -> Result<AdmissionStep> {
+        let earlier_calls = self.journal.calls_affecting(&self.decision_input(), self.now)?;
         let find = |id| find_call(&earlier_calls, id);
-        match self.decision_input().decide(&earlier_calls) {
+        let step = match self.decision_input().decide(&earlier_calls) {
             Decision::Wait => Ok(AdmissionStep::Wait),
-            Decision::SendAsNewWrite(predecessors) => self.record_new_write(predecessors, &earlier_calls),
+            Decision::SendAsNewWrite(predecessors) => self.record_new_write(&predecessors, &earlier_calls),
             Decision::Resend(id, sharing) => self.resend(find(id)?, sharing),
             Decision::Join(id, sharing) => self.join(find(id)?, sharing),
+            Decision::JoinAsCopy(id, sharing) => self.join_as_copy(find(id)?, sharing),
             Decision::Replay(id) => self.replay(find(id)?),
             Decision::RefuseUntilResolved(id) => self.refuse(find(id)?),
             Decision::WithholdAndWarn(reasons) => self.withhold_and_warn(reasons, &earlier_calls),
+        }?;
+
+        if matches!(step, AdmissionStep::Send { .. }) {
+            self.journal.note_call_sent(&self.settings.client, Some(&self.request.incoming), self.now)?;
         }
+        Ok(step)
     }
 
     /// The inputs of the decision, apart from the earlier calls.
@@ -149,8 +163,12 @@ impl<Message> Admission<'_, Message> {
 
         // Before it warns, the guard may wait for a running call to end. It must stop before the client times out.
         let has_time_to_wait = self.now < new_request.arrived_at + self.settings.wait_max_micros();
-        let already_awaited_call = self.request.binding.map(|binding| binding.send_id.call);
-        DecisionInput { new_request, client: self.settings.client, safety, has_time_to_wait, already_awaited_call }
+        let (already_awaited_call, call_awaited_as_copy) = match self.request.binding {
+            Some(binding) if binding.is_copy() => (None, Some(binding.send_id.call)),
+            binding => (binding.map(|binding| binding.send_id.call), None),
+        };
+        let client = self.settings.client;
+        DecisionInput { new_request, client, safety, has_time_to_wait, already_awaited_call, call_awaited_as_copy }
     }
 
     /// Makes the request wait for the earlier call. `sharing` says whether the request then gets that call's result.
@@ -158,9 +176,31 @@ impl<Message> Admission<'_, Message> {
         self.register_as_latest_request(earlier, sharing).map(AdmissionStep::Join)
     }
 
+    /// Makes a copy wait for the earlier call, whose first request stays its latest one.
+    fn join_as_copy(&mut self, earlier: &EarlierCall, sharing: ResultSharing) -> Result<AdmissionStep> {
+        let this_guard = self.settings.client.process;
+        let record = Record { waiting_copy_process: Some(this_guard), ..earlier.record.clone() };
+        self.journal.save(&record)?;
+        Ok(AdmissionStep::Join(CallBinding::new(&record, RequestRole::Copy(this_guard), sharing)))
+    }
+
     /// Answers with the stored response. A call may have none, if the server died and a person then confirmed the
     /// effect. The reply then reports that confirmation.
     fn replay(&mut self, earlier: &EarlierCall) -> Result<AdmissionStep> {
+        let response = self.journal.payload(earlier.record.id)?.response;
+        let incoming = &self.request.incoming;
+        let comes_as_error = match incoming.replay_form {
+            ReplayForm::Success => false,
+            ReplayForm::SuccessIfStored => response.is_none(),
+            ReplayForm::Error => true,
+        };
+        // Under `--identity`, no repeat is ever sent, so it does not matter what the client makes of the reply.
+        let invites_retry =
+            comes_as_error && earlier.current_state.has_confirmed_effect() && !incoming.may_run_only_once();
+        if invites_retry && self.request.binding.is_none() {
+            return self.replay_as_warning(earlier, response);
+        }
+
         let binding = self.register_as_latest_request(earlier, ResultSharing::Allowed)?;
 
         // A `Replay` adds the note "This call was not sent". Leave that note out if it would be false:
@@ -169,7 +209,7 @@ impl<Message> Admission<'_, Message> {
         // 3. If so, the retry arrives here, and the stored response is its own.
         let was_request_sent =
             self.request.binding.is_some_and(|first_binding| first_binding.was_sent_as(binding.send_id));
-        let answer = match self.journal.payload(earlier.record.id)?.response {
+        let answer = match response {
             Some(response) if was_request_sent => ReplyContent::ServerResponse(response),
             response => ReplyContent::Replay(binding.call_label(), response),
         };
@@ -194,6 +234,8 @@ impl<Message> Admission<'_, Message> {
         }
 
         record.begin_request(self.settings.client.process, self.request.client_deadline);
+        // If this request was a copy, it now waits as the latest request instead.
+        record.waiting_copy_process.take_if(|process| *process == self.settings.client.process);
         self.journal.save(&record)?;
         Ok(CallBinding::new(&record, RequestRole::Joiner, sharing))
     }
@@ -236,7 +278,8 @@ impl<Message> Admission<'_, Message> {
         self.journal.set_response(record.id, None)?;
 
         let binding = CallBinding::new(&record, RequestRole::Sender, sharing);
-        Ok(AdmissionStep::Send { binding, arguments: self.journal.payload(record.id)?.arguments, key: record.key })
+        let arguments = self.journal.payload(record.id)?.arguments;
+        Ok(AdmissionStep::Send { binding, arguments, key: record.key, is_resend: true })
     }
 
     /// Whether the call has ended, and is past its [replay period](crate::guard::record::REPLAY_PERIOD), which counts

@@ -15,7 +15,7 @@
 
 use super::{CallLabel, ClientLearns, SendId};
 use crate::guard::decision::ResultSharing;
-use crate::guard::record::{END_OF_TIME, MessageNumber, Record, RecordChange, State, Timestamp};
+use crate::guard::record::{END_OF_TIME, GuardProcessId, MessageNumber, Record, RecordChange, State, Timestamp};
 use crate::guard::store::{JournalUpdate, RecordSelector};
 
 /// Says which call a request waits for, and whether the request may get that call's result.
@@ -41,6 +41,9 @@ pub(super) enum RequestRole {
     ResentWithoutUsableResponse,
     /// The request was not sent. It waits for a call that another request has sent, perhaps through another guard.
     Joiner,
+    /// The request waits in this guard, as a [copy](crate::guard) does. It leaves the first request in place as the
+    /// call's latest one, and becomes a `Joiner` if that request is lost.
+    Copy(GuardProcessId),
 }
 
 impl CallBinding {
@@ -53,7 +56,11 @@ impl CallBinding {
 
     /// Whether the request itself went to the server as `send_id`.
     pub(super) fn was_sent_as(self, send_id: SendId) -> bool {
-        self.send_id == send_id && self.role != RequestRole::Joiner
+        self.send_id == send_id && matches!(self.role, RequestRole::Sender | RequestRole::ResentWithoutUsableResponse)
+    }
+
+    pub(super) const fn is_copy(self) -> bool {
+        matches!(self.role, RequestRole::Copy(_))
     }
 
     /// How the text of a reply refers to the call.
@@ -73,9 +80,10 @@ impl CallBinding {
     /// The journal update for a request that no longer waits, with a time limit for the server. If the server has not
     /// responded by `response_overdue_at`, the call's outcome becomes unknown.
     pub(super) const fn gave_up_update_with_overdue_time(self, response_overdue_at: Timestamp) -> JournalUpdate {
-        let change = RecordChange::ClientGaveUp {
-            request_number: MessageNumber::Exactly(self.request_number),
-            response_overdue_at,
+        let request_number = MessageNumber::Exactly(self.request_number);
+        let change = match self.role {
+            RequestRole::Copy(process) => RecordChange::CopyLeft { process, response_overdue_at },
+            _ => RecordChange::ClientGaveUp { request_number, response_overdue_at },
         };
         JournalUpdate::for_call(self.send_id.call, change)
     }

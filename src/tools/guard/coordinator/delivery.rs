@@ -71,8 +71,10 @@ impl<Message: Clone> Coordinator<Message> {
             // Only a request's first cancellation counts, so an already cancelled request needs no update.
             if let EndedRequest::Answered { receipt, replied_at } = ended
                 && must_mark_result_unseen(reason, &receipt, replied_at, now)
+                && let Some(discarded) = receipt.update_if_discarded()
             {
-                self.note_reply_lost(store, &receipt);
+                let by_sdk = reason.update_if_from_sdk(&discarded.selector);
+                self.commit_or_queue(store, Durability::SurvivesPowerLoss, [discarded].into_iter().chain(by_sdk));
             }
         }
         self.remember_ended_request(EndedRequest::Cancelled { id: request_id.to_owned() });
@@ -99,6 +101,7 @@ impl<Message: Clone> Coordinator<Message> {
 
 /// A client has cancelled a request whose reply was already written. Returns whether to record that the client has
 /// dropped that reply.
+#[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
 fn must_mark_result_unseen(
     reason: CancellationReason,
     receipt: &ReplyReceipt,
@@ -112,6 +115,8 @@ fn must_mark_result_unseen(
     match reason {
         // A client sends "timed out" or "caller cancelled" only if it has not used the reply.
         CancellationReason::TimeoutOrBrokenConnection | CancellationReason::CallerGotNoResult => true,
+        // The C# SDK gives no reason even for a timeout. If the reply counted as read, its retry would be sent.
+        CancellationReason::NoReason => true,
         // Some clients send "AbortError" even after reading the reply. Count the reply as dropped only if the client
         // may have timed out by now.
         CancellationReason::Other => now >= receipt.client_deadline,

@@ -13,6 +13,7 @@
 //! |---|---|
 //! | the retry is identical | *shares* the first call's result with it |
 //! | the retry is reworded | replies with a warning, and sends it only if the client tries again |
+//! | the retry is identical, but the error hid its cause | repeats its warning until a different call is sent |
 //! | the retry is identical, but the outcome is unknown | *refuses* it until a person says what happened |
 //!
 //! Start reading at [`world`], which applies the events, and then at [`observer`], which checks the promises. Besides
@@ -67,6 +68,12 @@ enum Event {
     PersonStops {
         request: usize,
     },
+    /// The client calls a tool that only reads. This happens at most once.
+    Read {
+        guard: usize,
+    },
+    /// The server takes 5 s, after which a client on the Python SDK may have timed out.
+    PassEarlyTimeout,
     /// A request has waited as long as it may for the end of another call.
     ReachWaitLimit,
     /// Every waiting request times out, without a cancellation.
@@ -98,7 +105,7 @@ enum Event {
     },
 }
 
-#[derive(Clone, Copy, Debug, Default, Hash)]
+#[derive(Clone, Copy, Debug, Hash)]
 #[expect(clippy::struct_excessive_bools, reason = "the switches are independent")]
 struct Setup {
     requests_max: usize,
@@ -112,9 +119,18 @@ struct Setup {
     /// Whether the two guards have different environment variables, as for two databases. They must then share no
     /// result, but still warn and refuse.
     has_two_environments: bool,
-    /// Whether the server reports a timeout as an ordinary result whose text says "timed out", instead of as an error.
-    /// Exploring both kinds together would take too long.
-    returns_timeouts_as_results: bool,
+    /// Whether the two guards start their servers with different commands, as before and after a release.
+    has_two_servers: bool,
+    /// How the server reports a timeout. Exploring all kinds together would take too long.
+    timeout_response: ResponseKind,
+    /// Whether a Stop has a reason that an SDK sends only if its caller got no result.
+    stops_through_sdk: bool,
+    /// Whether the requests come at one moment, instead of more than a second apart.
+    has_simultaneous_requests: bool,
+    /// Whether the clients use the Python SDK, which may time out after 5 s without saying so.
+    may_time_out_early: bool,
+    /// Whether [`Event::Read`] can happen. In any case, a read is tried after each repeated warning.
+    has_read: bool,
     /// A bug that is planted on purpose, to test the checker.
     planted_defect: Option<Defect>,
 }
@@ -149,7 +165,12 @@ const DEFAULT: Setup = Setup {
     assumes_late_replies_are_read: true,
     has_two_directories: false,
     has_two_environments: false,
-    returns_timeouts_as_results: false,
+    has_two_servers: false,
+    timeout_response: ResponseKind::AmbiguousError,
+    stops_through_sdk: false,
+    has_simultaneous_requests: false,
+    may_time_out_early: false,
+    has_read: false,
     planted_defect: None,
 };
 /// The user has told the guard the client's timeout, so a reply after that time counts as unread.
@@ -191,7 +212,44 @@ fn with_a_stated_timeout_a_late_reply_counts_as_unread() {
 
 #[test]
 fn a_timeout_returned_as_a_result_needs_no_person_and_is_not_repeated_silently() {
-    assert_one_guard_keeps_promises(Setup { returns_timeouts_as_results: true, ..DEFAULT });
+    assert_one_guard_keeps_promises(Setup { timeout_response: ResponseKind::ReadsLikeTimeout, ..DEFAULT });
+}
+
+#[test]
+fn a_vague_error_costs_one_warning_unless_a_later_write_succeeds() {
+    assert_one_guard_keeps_promises(Setup { timeout_response: ResponseKind::VagueError, ..DEFAULT });
+}
+
+#[test]
+fn a_blind_retry_is_not_sent_after_a_hidden_cause_or_an_sdks_cancellation() {
+    let setup = Setup { timeout_response: ResponseKind::HiddenCause, stops_through_sdk: true, ..DEFAULT };
+    assert_one_guard_keeps_promises(setup);
+    assert_explored(Setup { requests_max: 2, guard_count: 2, has_read: true, ..setup });
+}
+
+#[test]
+fn simultaneous_requests_never_get_more_successes_than_effects() {
+    let setup = Setup { has_simultaneous_requests: true, ..DEFAULT };
+    assert_one_guard_keeps_promises(setup);
+    assert_two_guards_keep_promises(setup);
+    for variant in [TRUSTING_KEYS, STRICT, Setup { timeout_response: ResponseKind::ReadsLikeTimeout, ..DEFAULT }] {
+        assert_explored(Setup { requests_max: 2, guard_count: 2, has_simultaneous_requests: true, ..variant });
+    }
+}
+
+#[test]
+fn a_slow_reply_to_the_python_sdk_costs_its_repeat_one_warning() {
+    for safety in [DEFAULT, STRICT] {
+        assert_explored(Setup { requests_max: 2, guard_count: 2, may_time_out_early: true, ..safety });
+    }
+}
+
+#[test]
+fn guards_for_two_servers_share_only_the_repeated_warning() {
+    assert_two_guards_keep_promises(Setup { has_two_servers: true, ..DEFAULT });
+    for safety in [DEFAULT, TRUSTING_KEYS, STRICT] {
+        assert_explored(Setup { requests_max: 2, guard_count: 2, has_two_servers: true, has_read: true, ..safety });
+    }
 }
 
 #[test]

@@ -69,7 +69,10 @@ impl<Message: Clone> Coordinator<Message> {
         reason: CancellationReason,
         now: Timestamp,
     ) {
-        let updates = self.cancellation_updates(cancelled, reason, now);
+        let mut updates = self.cancellation_updates(cancelled, reason, now);
+        if let Some(binding) = cancelled.binding {
+            updates.extend(reason.update_if_from_sdk(&RecordSelector::Call(binding.send_id.call)));
+        }
         self.commit_or_queue(store, Durability::SurvivesPowerLoss, updates);
     }
 

@@ -8,15 +8,16 @@
 //!    seen.
 
 use super::ReplyReceipt;
-use crate::guard::decision::{EarlierCall, RelationToEarlierCall, WithheldUntil, WithholdReason};
-use crate::guard::record::{CallId, SendOutcome, State, Timestamp};
-use crate::guard::store::CallPayload;
+use crate::guard::decision::{EarlierCall, WithheldUntil, WithholdReason};
+use crate::guard::record::{CallId, RecordChange, SendOutcome, State, Timestamp};
+use crate::guard::store::{CallPayload, JournalUpdate, RecordSelector};
 
 /// What the proxy must do next. `message` is the client's request.
 #[derive(Clone, Debug)]
 pub(in crate::guard) enum ProxyAction<Message> {
     /// Send these arguments and this key to the server, and pass its response to `finish_send`.
-    Send { message: Message, send_id: SendId, arguments: String, key: Option<String> },
+    /// `is_resend` is true if `--trust-keys` repeats an earlier send, whose response the server should only replay.
+    Send { message: Message, send_id: SendId, arguments: String, key: Option<String>, is_resend: bool },
     /// Reply to the client, and then pass the receipt to `note_reply_written`.
     Reply { message: Message, answer: ReplyContent, receipt: ReplyReceipt },
 }
@@ -69,7 +70,7 @@ impl ReplyContent {
             Self::WithheldWithWarning(calls) => calls.iter().find(|blocking| {
                 blocking.reason.withheld_until == WithheldUntil::ResolvedByPerson
                     && blocking.earlier.current_state == State::Unknown
-                    && blocking.reason.relation != RelationToEarlierCall::RepeatInOtherDirectory
+                    && !blocking.reason.relation.is_from_elsewhere()
             }),
             _ => None,
         }
@@ -110,7 +111,8 @@ pub(in crate::guard) struct BackgroundTaskEnd {
 /// | Reason | If there is no reply yet | Just after the reply |
 /// |---|---|---|
 /// | `TimeoutOrBrokenConnection` | The client has timed out. | The client has discarded the reply. |
-/// | `CallerGotNoResult` | A person has pressed Stop. | The client has discarded the reply. |
+/// | `CallerGotNoResult` | A person has pressed Stop, or code has timed out. | The client has discarded the reply. |
+/// | `NoReason` | A person has pressed Stop. | The client has discarded the reply. |
 /// | `Other` | A person has pressed Stop. | The client has read the reply. |
 ///
 /// Once the client's presumed timeout has passed, every reason is treated like `TimeoutOrBrokenConnection`, because
@@ -119,10 +121,18 @@ pub(in crate::guard) struct BackgroundTaskEnd {
 pub(in crate::guard) enum CancellationReason {
     /// A text that names a timeout or a broken connection.
     TimeoutOrBrokenConnection,
-    /// A text that an SDK sends only if its caller got no result, such as "caller cancelled". A cancellation without
-    /// any text is treated in the same way.
+    /// A text that an SDK sends only if its caller got no result, such as "caller cancelled". Python's
+    /// `asyncio.wait_for` causes it at a timeout, so a repeat gets the [repeated warning](crate::guard).
     CallerGotNoResult,
-    /// Any other text, such as `AbortError`. It differs from `CallerGotNoResult` only after a reply, because some
+    NoReason,
+    /// Any other text, such as `AbortError`. It differs from `NoReason` only after a reply, because some
     /// clients send this text even if they have read that reply.
     Other,
+}
+
+impl CancellationReason {
+    /// What the journal must record about the reason itself, for the call of the cancelled request.
+    pub(super) fn update_if_from_sdk(self, call: &RecordSelector) -> Option<JournalUpdate> {
+        (self == Self::CallerGotNoResult).then(|| JournalUpdate::new(call.clone(), RecordChange::CancelledBySdk))
+    }
 }

@@ -5,7 +5,9 @@
 //! out to have discarded the reply, the mark is removed, and an identical request counts as a retry again.
 
 use crate::guard::decision::{WithheldUntil, WithholdReason};
-use crate::guard::record::{Client, END_OF_TIME, MessageNumber, RecordChange, State, Timestamp};
+use crate::guard::record::{
+    Client, END_OF_TIME, MessageNumber, RecordChange, ReplyTiming, State, Timestamp, WarningKind,
+};
 use crate::guard::store::{JournalUpdate, RecordSelector};
 
 /// What the client learns if a reply reaches it.
@@ -14,6 +16,8 @@ pub(in crate::guard) struct ReplyReceipt {
     pub(super) request_id: String,
     /// When the client is presumed to stop waiting for the reply.
     pub(super) client_deadline: Timestamp,
+    /// A sooner time at which the client may stop waiting, although the guard does not presume so.
+    pub(super) early_deadline: Option<Timestamp>,
     pub(super) client_learns: ClientLearns,
 }
 
@@ -35,26 +39,36 @@ pub(super) enum ClientLearns {
 impl ReplyReceipt {
     /// The journal updates for a reply that reached the client at `at`.
     pub(super) fn updates_if_delivered(&self, client: Client, at: Timestamp) -> Vec<JournalUpdate> {
-        let is_late = at >= self.client_deadline;
+        let timing = self.timing(at);
         match self.client_learns {
             ClientLearns::NothingToRecord => Vec::new(),
             ClientLearns::CallResult { ref selector, request_number, state } => {
-                let change = RecordChange::ReplyDelivered { request_number, reported_state: state, is_late, at };
+                let change = RecordChange::ReplyDelivered { request_number, reported_state: state, timing, at };
                 vec![JournalUpdate::new(selector.clone(), change)]
             }
             // A recorded warning lets the client's next request through. A late warning is not recorded, because the
             // client may have stopped reading.
-            ClientLearns::Warning(_) if is_late => Vec::new(),
+            ClientLearns::Warning(_) if timing == ReplyTiming::Late => Vec::new(),
             ClientLearns::Warning(ref reasons) => reasons
                 .iter()
                 // A warning that only says "wait, the earlier call is still running" is not recorded either. It tells
                 // the client nothing about that call's outcome, so it must not let a later request through.
                 .filter(|reason| reason.withheld_until != WithheldUntil::EarlierCallEnds)
                 .map(|reason| {
-                    let is_repeat = reason.relation.is_repeat();
-                    JournalUpdate::for_call(reason.earlier_call, RecordChange::ClientWarned { client, is_repeat, at })
+                    let kind = warning_kind(reason);
+                    JournalUpdate::for_call(reason.earlier_call, RecordChange::ClientWarned { client, kind, at })
                 })
                 .collect(),
+        }
+    }
+
+    fn timing(&self, delivered_at: Timestamp) -> ReplyTiming {
+        if delivered_at >= self.client_deadline {
+            ReplyTiming::Late
+        } else if self.early_deadline.is_some_and(|deadline| delivered_at > deadline) {
+            ReplyTiming::Slow
+        } else {
+            ReplyTiming::InTime
         }
     }
 
@@ -69,5 +83,15 @@ impl ReplyReceipt {
         // The server has already responded, so there is no need to set a time limit for its response.
         let change = RecordChange::ClientGaveUp { request_number: *request_number, response_overdue_at: END_OF_TIME };
         Some(JournalUpdate::new(selector.clone(), change))
+    }
+}
+
+fn warning_kind(reason: &WithholdReason) -> WarningKind {
+    if reason.withheld_until == WithheldUntil::OtherCallSent {
+        WarningKind::Repeated
+    } else if reason.relation.is_repeat() {
+        WarningKind::OnceToRepeat
+    } else {
+        WarningKind::OnceToRewording
     }
 }

@@ -90,6 +90,11 @@ fn next_step(binding: Option<CallBinding>, ended_send: SendId, state: State, res
         return NextStep::Reply;
     }
 
+    // The success belongs to the first request, unless that request turns out to be lost.
+    if binding.is_copy() && state.may_be_success() {
+        return NextStep::DecideAgain;
+    }
+
     match binding.sharing {
         ResultSharing::Allowed => NextStep::Reply,
         // A success could mislead this request. It may only learn that its own send has failed.

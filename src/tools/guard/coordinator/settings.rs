@@ -9,6 +9,8 @@ const OVERDUE_FACTOR: i64 = 10;
 const OVERDUE_MIN: i64 = 10 * SECOND;
 /// How long a request waits for the end of another call. The shortest default timeout of a known client is 5 s.
 const WAIT_MAX: i64 = 4 * SECOND;
+/// Just under that timeout of 5 s, at which version 1 of the Python SDK cancels nothing.
+pub(super) const EARLY_TIMEOUT: i64 = 4 * SECOND + SECOND / 2;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) struct Settings {

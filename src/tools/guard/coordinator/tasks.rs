@@ -84,7 +84,8 @@ impl<Message: Clone> Coordinator<Message> {
         // There is no need to wait for the disk, because the client is about to get this result. If a power loss erased
         // the update, the call's outcome would count as unknown, which cannot cause a duplicate.
         self.commit_or_queue(store, Durability::SurvivesProcessCrash, [update]);
-        ReplyReceipt { request_id, client_deadline: arrived_at + self.settings.client_timeout_micros, client_learns }
+        let client_deadline = arrived_at + self.settings.client_timeout_micros;
+        ReplyReceipt { request_id, client_deadline, early_deadline: None, client_learns }
     }
 
     const fn task_selector(&self, task_id: String) -> RecordSelector {

@@ -17,16 +17,14 @@ impl DecisionInput<'_> {
             return true;
         }
 
-        // A vague reply, such as "Error executing tool send", may hide a timeout, so reading it does not end the doubt.
+        // An unclear reply, such as "Error executing tool", may hide a timeout, so reading it does not end the doubt.
         if earlier.current_state.may_hide_timeout() {
             // A repeat of the same arguments may be a retry however late it comes.
             if relation.is_repeat() {
-                return true;
+                return !record.may_vague_error_be_fixed();
             }
-            // Other arguments count as a possible retry until 10 minutes after the client got the reply. The record
-            // calls that time the warning period, because the guard answers a possible retry with a warning.
-            let has_period_ended = record.warning_period_ends_at.is_some_and(|end| end <= self.new_request.arrived_at);
-            return !has_period_ended;
+            // Other arguments count as a possible retry until 10 minutes after the client got the reply.
+            return self.new_request.arrived_at < record.rewording_suspected_until();
         }
 
         if self.client_saw_result_before_request(record) {

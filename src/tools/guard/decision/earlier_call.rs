@@ -19,6 +19,10 @@ pub(in crate::guard) struct EarlierCall {
     pub(in crate::guard) current_state: State,
     /// Whether a client still waits for its result.
     pub(in crate::guard) is_awaited_by_client: bool,
+    /// See [`Record::has_lost_its_request`].
+    pub(in crate::guard) has_lost_its_request: bool,
+    /// Whether the call went to a server with another command line, which may be an earlier release of this one.
+    pub(in crate::guard) is_on_other_server: bool,
 }
 
 impl EarlierCall {

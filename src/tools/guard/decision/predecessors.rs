@@ -7,7 +7,7 @@ use super::{DecisionInput, EarlierCall};
 use crate::guard::record::{CallId, RecordedEnvironment, State};
 
 /// The identical earlier calls from which a new write inherits something. Usually there are none.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(in crate::guard) struct Predecessors {
     /// A call that has had no effect. It passes on its idempotency key. If the two have the same environment variables,
     /// the new write also reuses the call's record in the journal.
@@ -15,6 +15,10 @@ pub(in crate::guard) struct Predecessors {
     /// A call that has recently returned "Still running". It passes on which warnings the client has had, so that a
     /// model that polls is warned only once.
     pub(in crate::guard) previous_poll: Option<CallId>,
+    /// Whether the previous call has recently succeeded after a long wait, and the client has had a warning about that.
+    pub(in crate::guard) follows_slow_call: bool,
+    /// The calls whose records are no longer needed, because a later call causes every warning that they would.
+    pub(in crate::guard) superseded_calls: Vec<CallId>,
 }
 
 impl DecisionInput<'_> {
@@ -24,14 +28,36 @@ impl DecisionInput<'_> {
 
         // Only the latest call can be the previous poll, whichever environment variables it had.
         let latest = repeated_calls.iter().max_by_key(|earlier| earlier.record.id);
-        let previous_poll = latest.filter(|earlier| {
-            earlier.current_state == State::RepliedStillRunning && self.is_in_warning_period(&earlier.record)
-        });
+        let recent = latest.filter(|earlier| self.is_in_warning_period(&earlier.record));
+        let previous_poll = recent.filter(|earlier| earlier.current_state == State::RepliedStillRunning);
 
         Predecessors {
             continued_call: continued_call.map(|earlier| earlier.record.id),
             previous_poll: previous_poll.map(|earlier| earlier.record.id),
+            follows_slow_call: recent.is_some_and(|earlier| earlier.record.client_saw_success_late()),
+            superseded_calls: latest.map(|latest| self.superseded_by(latest, repeated_calls)).unwrap_or_default(),
         }
+    }
+
+    /// If one call fails in the same way again and again, each repeat would otherwise have more records to load.
+    fn superseded_by(&self, latest: &EarlierCall, repeated_calls: &[&EarlierCall]) -> Vec<CallId> {
+        let has_ended_alike = |earlier: &EarlierCall| {
+            let record = &earlier.record;
+            earlier.current_state == latest.current_state
+                && record.has_client_seen_result() == latest.record.has_client_seen_result()
+                && record.directory == latest.record.directory
+                && record.has_environment(&self.client.environment)
+                && record.identity_digest.is_none()
+                && !record.is_unresolved()
+                && !earlier.is_awaited_by_client
+        };
+        // A record without an effect holds a key, and an unseen effect holds a result that the client still lacks.
+        let is_unseen_effect = latest.current_state.has_confirmed_effect() && !latest.record.has_client_seen_result();
+        if !latest.current_state.may_have_effect() || is_unseen_effect || !has_ended_alike(latest) {
+            return Vec::new();
+        }
+        let older = repeated_calls.iter().filter(|earlier| earlier.record.id != latest.record.id);
+        older.filter(|earlier| has_ended_alike(earlier)).map(|earlier| earlier.record.id).collect()
     }
 
     fn can_continue(&self, earlier: &EarlierCall) -> bool {

@@ -7,6 +7,7 @@
 //! |---|---|---|
 //! | "Hello" | `RepeatInSameDirectory` | `RepeatInOtherDirectory` |
 //! | "Hi" | `OtherArguments` | Unrelated |
+//! | "Hello", through another server command | `RepeatOnOtherServer` | `RepeatOnOtherServer` |
 
 use super::{DecisionInput, EarlierCall, NewRequest};
 use crate::guard::record::{Record, State};
@@ -18,13 +19,20 @@ pub(in crate::guard) enum RelationToEarlierCall {
     RepeatInSameDirectory,
     /// The same operation, from another working directory.
     RepeatInOtherDirectory,
+    /// The same tool and arguments, for a server with another command line.
+    RepeatOnOtherServer,
     /// Other arguments, which may be a rewording, from the same working directory.
     OtherArguments,
 }
 
 impl RelationToEarlierCall {
     pub(in crate::guard) const fn is_repeat(self) -> bool {
-        matches!(self, Self::RepeatInSameDirectory | Self::RepeatInOtherDirectory)
+        !matches!(self, Self::OtherArguments)
+    }
+
+    /// Whether the earlier call may belong to another project, so that nothing of it may be quoted.
+    pub(in crate::guard) const fn is_from_elsewhere(self) -> bool {
+        matches!(self, Self::RepeatInOtherDirectory | Self::RepeatOnOtherServer)
     }
 }
 
@@ -32,6 +40,11 @@ impl DecisionInput<'_> {
     /// Returns `None` if the new request cannot be a retry of `earlier`.
     pub(super) fn relation(&self, earlier: &EarlierCall) -> Option<RelationToEarlierCall> {
         let record = &earlier.record;
+        if earlier.is_on_other_server {
+            let has_same_arguments = self.new_request.arguments_digest == record.arguments_digest;
+            return has_same_arguments.then_some(RelationToEarlierCall::RepeatOnOtherServer);
+        }
+
         // Two clients may each make the same write, unless `--identity` allows it only once.
         let may_each_client_write = !self.new_request.may_run_only_once();
         if may_each_client_write && self.is_from_someone_else(earlier) {
@@ -67,7 +80,7 @@ impl DecisionInput<'_> {
 impl NewRequest {
     /// Two calls are the same operation if their arguments are equal, apart from the idempotency key. With
     /// `--identity charge=invoice`, an equal `invoice` is enough.
-    pub(super) fn is_same_operation(&self, earlier: &Record) -> bool {
+    pub(in crate::guard) fn is_same_operation(&self, earlier: &Record) -> bool {
         let has_same_identity = self.identity_digest.is_some() && self.identity_digest == earlier.identity_digest;
         // Equal arguments always count, because the user may have changed `--identity` between the two calls.
         has_same_identity || self.arguments_digest == earlier.arguments_digest

@@ -38,8 +38,21 @@ impl DecisionInput<'_> {
         }
 
         // The result is still to come. The repeat *joins* call 7: it is not sent, and waits for that call's end.
+        let is_copy = self.is_copy_of(earlier);
         if earlier.current_state == State::Running {
-            return Some(Decision::Join(record.id, ResultSharing::allowed_if(may_share)));
+            let sharing = ResultSharing::allowed_if(may_share);
+            let is_first_request_waiting = self.is_earlier_request_waiting(earlier) && !earlier.has_lost_its_request;
+            return Some(if is_copy || (is_first_request_waiting && !may_share) {
+                Decision::JoinAsCopy(record.id, sharing)
+            } else {
+                Decision::Join(record.id, sharing)
+            });
+        }
+
+        // The success belongs to the first request. If it is being delivered right now, that delivery may yet fail.
+        if is_copy && earlier.current_state.may_be_success() {
+            let is_being_delivered = earlier.is_awaited_by_client && earlier.current_state != State::BackgroundTask;
+            return is_being_delivered.then_some(Decision::Wait);
         }
 
         if may_share { self.decide_replay(earlier) } else { None }

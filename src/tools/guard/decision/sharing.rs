@@ -70,7 +70,7 @@ impl<'a> AnswerDigests<'a> {
 }
 
 /// Whether the user's answers in the two calls allow sharing.
-fn has_no_conflicting_answers(request: &NewRequest, record: &Record) -> bool {
+pub(super) fn has_no_conflicting_answers(request: &NewRequest, record: &Record) -> bool {
     let Some(new) = request.answer_digests.as_deref().map(AnswerDigests::parse) else {
         // SDKs start a retry without the answers, and expect to be asked again.
         return true;

@@ -16,14 +16,18 @@ use self::fixtures::{
     seen_and_in_warning_period, seen_and_past_warning_period, success_delivered_after_timeout,
     unseen_and_possibly_undone, unseen_and_too_old_to_replay, with_record_change,
 };
-use super::Decision::{Join, RefuseUntilResolved, Replay, Resend, Wait};
+use super::Decision::{Join, JoinAsCopy, RefuseUntilResolved, Replay, Resend, Wait};
 use super::ResultSharing::{Allowed, Denied};
 use super::earlier_call::PRESUMED_TASK_DURATION;
 use super::*;
-use crate::guard::record::State;
+use crate::guard::record::{SECOND, State};
 
-const SEND_AS_NEW_WRITE: Decision =
-    Decision::SendAsNewWrite(Predecessors { continued_call: None, previous_poll: None });
+const SEND_AS_NEW_WRITE: Decision = Decision::SendAsNewWrite(Predecessors {
+    continued_call: None,
+    previous_poll: None,
+    follows_slow_call: false,
+    superseded_calls: Vec::new(),
+});
 const DEFAULT_SAFETY: SafetyOptions = SafetyOptions { trust_keys: false, is_strict: false };
 /// `--trust-keys`: the server honours keys, so a call without a result can be resent.
 const TRUSTING: SafetyOptions = SafetyOptions { trust_keys: true, ..DEFAULT_SAFETY };
@@ -35,6 +39,10 @@ fn withhold(relation: RelationToEarlierCall, withheld_until: WithheldUntil) -> D
 
 fn warn_repeat() -> Decision {
     withhold(RelationToEarlierCall::RepeatInSameDirectory, WithheldUntil::ClientWarnedOnce)
+}
+
+fn warn_repeatedly() -> Decision {
+    withhold(RelationToEarlierCall::RepeatInSameDirectory, WithheldUntil::OtherCallSent)
 }
 
 fn warn_other_arguments() -> Decision {
@@ -56,8 +64,15 @@ fn decide(operation: &str, client: Client, safety: SafetyOptions, earlier: &Earl
         arrived_at: NOW,
         ..NewRequest::default()
     };
-    DecisionInput { new_request: &request, client, safety, has_time_to_wait: true, already_awaited_call: None }
-        .decide(std::slice::from_ref(earlier))
+    DecisionInput {
+        new_request: &request,
+        client,
+        safety,
+        has_time_to_wait: true,
+        already_awaited_call: None,
+        call_awaited_as_copy: None,
+    }
+    .decide(std::slice::from_ref(earlier))
 }
 
 /// The decision on each kind of new request, as in a row of the table in `docs/reference/guard.md`.
@@ -128,6 +143,18 @@ fn a_repeat_joins_a_call_whose_client_still_waits() {
     expected.assert_after(&running_and_awaited());
 }
 
+/// Call 7 has started less than a second ago.
+#[test]
+fn a_copy_joins_only_as_a_copy() {
+    let expected = Expected {
+        repeat: JoinAsCopy(7, Allowed),
+        repeat_with_trusted_keys: JoinAsCopy(7, Allowed),
+        other_arguments: SEND_AS_NEW_WRITE,
+        repeat_elsewhere: SEND_AS_NEW_WRITE,
+    };
+    expected.assert_after(&with_record_change(running_and_awaited(), |it| it.requested_at = NOW - SECOND + 1));
+}
+
 /// `Resend` sends the request under call 7's key. `Wait` puts off the decision, because call 7's result may make a
 /// warning unnecessary.
 #[test]
@@ -188,16 +215,26 @@ fn a_retry_gets_a_replay_without_repeating_the_users_confirmation() {
 }
 
 #[test]
-fn a_result_that_cannot_be_replayed_causes_a_warning() {
+fn an_error_that_cannot_be_replayed_causes_one_warning() {
     let expected = Expected {
         repeat: warn_repeat(),
         repeat_with_trusted_keys: warn_repeat(),
         other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
+    expected.assert_after(&unseen_and_possibly_undone(State::Failed));
+}
+
+#[test]
+fn a_success_that_cannot_be_replayed_causes_the_repeated_warning() {
+    let expected = Expected {
+        repeat: warn_repeatedly(),
+        repeat_with_trusted_keys: warn_repeatedly(),
+        other_arguments: warn_other_arguments(),
+        repeat_elsewhere: warn_other_directory(),
+    };
     expected.assert_after(&unseen_and_possibly_undone(State::Succeeded));
     expected.assert_after(&unseen_and_too_old_to_replay(State::Succeeded));
-    expected.assert_after(&unseen_and_possibly_undone(State::Failed));
     let confirmed_by_person = State::Applied;
     expected.assert_after(&unseen_and_possibly_undone(confirmed_by_person));
 
@@ -250,6 +287,7 @@ fn a_possible_timeout_or_a_stop_by_a_person_causes_a_warning() {
     };
     // The result says "timed out", but is not marked as an error. The tool may only be quoting a log.
     expected.assert_after(&call_whose_client_lacks_outcome(State::ReadsLikeTimeout));
+    expected.assert_after(&call_whose_client_lacks_outcome(State::VagueError));
     // A person has pressed Stop, perhaps after the call took effect.
     expected.assert_after(&call_whose_client_lacks_outcome(State::Stopped));
 }
@@ -258,8 +296,8 @@ fn a_possible_timeout_or_a_stop_by_a_person_causes_a_warning() {
 #[test]
 fn an_error_without_a_cause_leads_to_a_warning_whether_or_not_it_was_delivered() {
     let expected = Expected {
-        repeat: warn_repeat(),
-        repeat_with_trusted_keys: warn_repeat(),
+        repeat: warn_repeatedly(),
+        repeat_with_trusted_keys: warn_repeatedly(),
         other_arguments: warn_other_arguments(),
         repeat_elsewhere: warn_other_directory(),
     };
@@ -272,8 +310,8 @@ fn an_error_without_a_cause_leads_to_a_warning_whether_or_not_it_was_delivered()
 #[test]
 fn after_its_warning_period_an_error_without_a_cause_affects_only_repeats() {
     let expected = Expected {
-        repeat: warn_repeat(),
-        repeat_with_trusted_keys: warn_repeat(),
+        repeat: warn_repeatedly(),
+        repeat_with_trusted_keys: warn_repeatedly(),
         other_arguments: SEND_AS_NEW_WRITE,
         repeat_elsewhere: warn_other_directory(),
     };
@@ -346,8 +384,8 @@ fn another_environment_gets_every_refusal_and_warning_but_no_result() {
         (seen_and_in_warning_period(State::Failed), warn_repeat(), SEND_AS_NEW_WRITE),
         (call_whose_client_lacks_outcome(State::Running), Wait, Wait),
         (call_whose_client_lacks_outcome(State::BackgroundTask), withhold_until_end(), warn_other_arguments()),
-        (call_whose_client_lacks_outcome(State::Succeeded), warn_repeat(), warn_other_arguments()),
-        (call_whose_client_lacks_outcome(State::Applied), warn_repeat(), warn_other_arguments()),
+        (call_whose_client_lacks_outcome(State::Succeeded), warn_repeatedly(), warn_other_arguments()),
+        (call_whose_client_lacks_outcome(State::Applied), warn_repeatedly(), warn_other_arguments()),
         (call_whose_client_lacks_outcome(State::Stopped), warn_repeat(), warn_other_arguments()),
         (call_whose_client_lacks_outcome(State::Unknown), RefuseUntilResolved(7), warn_other_arguments()),
     ] {

@@ -9,7 +9,8 @@
 //! | 1. repeats an operation that `--identity` allows only once | a person finds that call 7 had no effect |
 //! | 2. comes from a client in doubt, under `--strict` | a person has checked call 7 |
 //! | 3. repeats work that is still going on | call 7 ends |
-//! | 4. may be a retry for any other reason | the client has had one warning |
+//! | 4. repeats a call after which a loop is likely to retry blindly | a different call is sent, or 10 minutes pass |
+//! | 5. may be a retry for any other reason | the client has had one warning |
 //!
 //! A withheld request is answered, and never queued. The last column, [`WithheldUntil`], says when the client can get
 //! through by asking again.
@@ -18,7 +19,7 @@
 //! working directory and environment variables. If call 7 came from `/shop`, a "Hello" from `/blog` may belong to
 //! another project, and is less likely to be a retry.
 
-use super::RelationToEarlierCall::{self, RepeatInOtherDirectory, RepeatInSameDirectory};
+use super::RelationToEarlierCall::{self, RepeatInSameDirectory, RepeatOnOtherServer};
 use super::{Decision, DecisionInput, EarlierCall};
 use crate::guard::record::{CallId, Record, State};
 
@@ -38,12 +39,25 @@ pub(in crate::guard) enum WithheldUntil {
     /// The client has had two warnings. The guard announces this instead of `ClientWarnedOnce` if the client has
     /// already timed out, and may never read the first warning.
     ClientWarnedTwice,
+    /// The client has had a warning, and a different tool call has been sent, or 10 minutes have passed. Until then,
+    /// the client gets the [repeated warning](crate::guard).
+    OtherCallSent,
     /// The earlier call has ended.
     EarlierCallEnds,
     /// A person has *resolved* the earlier call, by saying whether it took effect.
     ResolvedByPerson,
     /// The request is never sent. The operation may run only once, and a person has confirmed that it did.
     Forever,
+}
+
+/// What the new request may be, which decides on its warning.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Suspicion {
+    None,
+    /// A retry, for which one warning is enough.
+    Retry,
+    /// A retry by code that may never read a warning, and would probably cause a duplicate.
+    BlindRetry,
 }
 
 impl DecisionInput<'_> {
@@ -58,7 +72,7 @@ impl DecisionInput<'_> {
 
             // Wait up to 4 s for a running call, so that the warning can quote its result, or is no longer needed. Do
             // not wait for another project's call, whose result is never quoted.
-            let is_worth_waiting = earlier.current_state == State::Running && relation != RepeatInOtherDirectory;
+            let is_worth_waiting = earlier.current_state == State::Running && !relation.is_from_elsewhere();
             if self.has_time_to_wait && is_worth_waiting {
                 return Some(Decision::Wait);
             }
@@ -71,6 +85,12 @@ impl DecisionInput<'_> {
     fn withheld_until(&self, earlier: &EarlierCall, relation: RelationToEarlierCall) -> Option<WithheldUntil> {
         let record = &earlier.record;
         let has_person_confirmed_effect = earlier.current_state == State::Applied;
+
+        // The two servers may have nothing in common but a tool's name, so no option makes this more than a warning.
+        if relation == RepeatOnOtherServer {
+            let is_unknown = earlier.current_state == State::Unknown;
+            return self.warn(earlier, relation, if is_unknown { Suspicion::BlindRetry } else { Suspicion::None });
+        }
 
         // 1. With `--identity`, the user has said that the operation may run only once.
         if relation.is_repeat() && self.new_request.may_run_only_once() {
@@ -92,19 +112,57 @@ impl DecisionInput<'_> {
             return Some(WithheldUntil::EarlierCallEnds);
         }
 
-        // 4. Any other possible retry needs one warning. Even a client that is not in doubt may be retrying.
-        let is_suspicious_repeat =
-            relation == RepeatInSameDirectory && (self.is_early_repeat(record) || self.is_invited_repeat(record));
-        let may_be_retry = is_client_in_doubt || is_suspicious_repeat;
-        if !may_be_retry {
-            return None;
-        }
+        // 4 and 5. Any other possible retry needs a warning. Even a client that is not in doubt may be retrying.
+        let is_repeat_here = relation == RepeatInSameDirectory;
+        let is_suspicious_repeat = is_repeat_here && (self.is_early_repeat(record) || self.is_invited_repeat(record));
+        let suspicion = if !is_client_in_doubt && !is_suspicious_repeat {
+            Suspicion::None
+        } else if is_repeat_here && self.must_stop_blind_retry(earlier) {
+            Suspicion::BlindRetry
+        } else {
+            Suspicion::Retry
+        };
+        self.warn(earlier, relation, suspicion)
+    }
+
+    /// Chooses the warning, given the ones that the client has had.
+    fn warn(
+        &self,
+        earlier: &EarlierCall,
+        relation: RelationToEarlierCall,
+        suspicion: Suspicion,
+    ) -> Option<WithheldUntil> {
+        let record = &earlier.record;
+        let arrived_at = self.new_request.arrived_at;
+        let was_followed = record.was_followed_by_other_call && record.is_from_directory(self.client.directory);
+        let needs_other_call = suspicion == Suspicion::BlindRetry && !was_followed;
 
         // A second "Hello" needs a warning in reply to "Hello". A warning in reply to "Hi" does not count.
-        let needs_warning_about_same_arguments = relation.is_repeat();
-        let was_warned =
-            record.was_client_warned(self.client, needs_warning_about_same_arguments, self.new_request.arrived_at);
-        if was_warned { None } else { Some(WithheldUntil::ClientWarnedOnce) }
+        let Some(first_warning) = record.first_warning_to(self.client, relation.is_repeat(), arrived_at) else {
+            return match suspicion {
+                Suspicion::None => None,
+                Suspicion::BlindRetry if needs_other_call => Some(WithheldUntil::OtherCallSent),
+                Suspicion::BlindRetry | Suspicion::Retry => Some(WithheldUntil::ClientWarnedOnce),
+            };
+        };
+
+        // A repeated warning stays in force even without a suspicion, because the retry of a copy comes after the
+        // first request has seen the result. And a single warning becomes a repeated one if an SDK then cancels.
+        let has_new_cause = needs_other_call && record.is_from_directory(self.client.directory);
+        let is_in_force = first_warning.awaits_other_call || has_new_cause;
+        (relation.is_repeat() && is_in_force && arrived_at < first_warning.repeated_until())
+            .then_some(WithheldUntil::OtherCallSent)
+    }
+
+    /// Whether a suspicious repeat of `earlier` needs the repeated warning. Code retries after an error or its own
+    /// timeout, and in these cases the call has quite possibly taken effect.
+    fn must_stop_blind_retry(&self, earlier: &EarlierCall) -> bool {
+        let record = &earlier.record;
+        let is_unseen_effect = earlier.current_state.has_confirmed_effect() && !record.has_client_seen_result();
+        earlier.current_state == State::ErrorWithoutCause
+            || record.was_cancelled_by_sdk
+            || is_unseen_effect
+            || self.is_copy_of(earlier)
     }
 
     /// Whether the client asked again before it had the result, as when it requests "Hello" twice in parallel. A
@@ -114,8 +172,11 @@ impl DecisionInput<'_> {
     }
 
     /// Whether the client asked again soon after a result that invites a retry. Such a result, like "disk full", starts
-    /// a *warning period* of 10 minutes. A timely "sent" starts none.
+    /// a *warning period* of 10 minutes. A timely "sent" starts none, and a client that has gone on after
+    /// the warning about one slow "sent" needs none about the next.
     fn is_invited_repeat(&self, record: &Record) -> bool {
-        self.client_saw_result_before_request(record) && self.is_in_warning_period(record)
+        self.client_saw_result_before_request(record)
+            && self.is_in_warning_period(record)
+            && !record.is_repeat_of_slow_call
     }
 }

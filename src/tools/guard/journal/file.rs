@@ -9,17 +9,19 @@ use std::{fs, thread};
 use retryscope_platform::files;
 use rusqlite::{Connection, OpenFlags, TransactionBehavior};
 
+use super::search;
 use crate::guard::error::JournalError;
 use crate::guard::store::Result;
 
 /// `rsgd` in ASCII. See <https://sqlite.org/pragma.html#pragma_application_id>.
 const APPLICATION_ID: i64 = 0x7273_6764;
-const VERSION: i64 = 4;
+const VERSION: i64 = 5;
 /// Each older version, and the statements that upgrade it to the next.
-const UPGRADES: [(i64, &str); 3] = [
+const UPGRADES: [(i64, &str); 4] = [
     (1, include_str!("upgrade-to-2.sql")),
     (2, include_str!("upgrade-to-3.sql")),
     (3, include_str!("upgrade-to-4.sql")),
+    (4, include_str!("upgrade-to-5.sql")),
 ];
 /// The size of a database's header. `SQLite` may mistake a shorter file for an empty database.
 const HEADER_BYTES: u64 = 100;
@@ -154,5 +156,6 @@ fn update_schema(connection: &mut Connection) -> Result<()> {
             transaction.pragma_update(None, "user_version", from + 1)?;
         }
     }
+    search::index_upgraded_calls(&transaction)?;
     Ok(transaction.commit()?)
 }

@@ -25,6 +25,13 @@ impl Liveness {
         Self { directory: directory.into(), own_lock: None }
     }
 
+    /// For a test in which only `process` is alive. Any open file can stand for its lock.
+    #[cfg(test)]
+    pub(super) fn alive_without_file(process: GuardProcessId) -> Self {
+        let program = std::env::current_exe().unwrap();
+        Self { directory: program.with_extension("no-locks"), own_lock: Some((process, File::open(&program).unwrap())) }
+    }
+
     /// Takes this process's lock, and removes the files of dead processes.
     ///
     /// Call it within a write transaction of the journal, so that no other process is between creating its file and

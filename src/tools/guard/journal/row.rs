@@ -10,8 +10,9 @@ use crate::guard::record::{Record, RecordedDirectory, RecordedEnvironment, Repla
 pub(super) const RECORD_COLUMNS: &str = "tool, operation, identity, key, directory, state, is_strict, started_at, \
     task, sender, send, is_resent, overdue_at, waiter, attempt, deadline, was_abandoned, seen_at, held_until, \
     replay_until, warnings, environment_salt, environment_hash, inputs, has_failed_key, task_expires_at, was_shown, \
-    relevant_until, expires_at";
-pub(super) const RECORD_COLUMN_COUNT: usize = 29;
+    sdk_cancelled, copy_waiter, was_followed, repeats_slow, requested_at, \
+    relevant_until, others_until, repeated_until, expires_at";
+pub(super) const RECORD_COLUMN_COUNT: usize = 36;
 
 /// The row of a record that is saved at `now`. A comment gives the column's name if it differs from the field's.
 pub(super) fn record_to_values(record: &Record, now: Timestamp) -> [Value; RECORD_COLUMN_COUNT] {
@@ -51,7 +52,14 @@ pub(super) fn record_to_values(record: &Record, now: Timestamp) -> [Value; RECOR
         record.has_key_failed_before.into(),        // has_failed_key
         record.background_task_expires_at.into(),   // task_expires_at
         record.was_result_quoted_in_warning.into(), // was_shown
+        record.was_cancelled_by_sdk.into(),         // sdk_cancelled
+        record.waiting_copy_process.into(),         // copy_waiter
+        record.was_followed_by_other_call.into(),   // was_followed
+        record.is_repeat_of_slow_call.into(),       // repeats_slow
+        record.requested_at.into(),
         record.relevant_until().into(),
+        record.relevant_to_others_until().into(), // others_until
+        record.repeated_warnings_end_at().into(), // repeated_until
         record.expires_at(now).into(),
     ]
 }
@@ -89,7 +97,12 @@ pub(super) fn read_record(row: &Row<'_>) -> rusqlite::Result<Record> {
         has_key_failed_before: row.get(24)?,
         background_task_expires_at: row.get(25)?,
         was_result_quoted_in_warning: row.get(26)?,
-        // `relevant_until` and `expires_at` are skipped: they are derived, and stored only for queries.
+        was_cancelled_by_sdk: row.get(27)?,
+        waiting_copy_process: row.get(28)?,
+        was_followed_by_other_call: row.get(29)?,
+        is_repeat_of_slow_call: row.get(30)?,
+        requested_at: row.get(31)?,
+        // The remaining columns are skipped: they are derived, and stored only for queries.
         id: row.get(RECORD_COLUMN_COUNT)?,
     })
 }

@@ -3,13 +3,15 @@
 //! A row holds a [`Record`], the server that it belongs to, and a [`CallPayload`]: the arguments and the response,
 //! which can be large and are loaded separately. [`JournalTable`] documents most of the methods.
 //!
-//! Four columns hold time limits:
+//! These columns hold time limits:
 //!
 //! | Column | Until that time | NULL means |
 //! |---|---|---|
 //! | `replay_until` | A retry may get the stored result. | The result is outdated, as after a later write. |
 //! | `held_until` | A repeat is withheld with a warning. | There is no [warning period](crate::guard). |
 //! | `relevant_until` | New calls are compared with this call. | It is never NULL. |
+//! | `others_until` | So are calls with other arguments. | It is never NULL. |
+//! | `repeated_until` | A repeat gets the repeated warning. | No such warning is in force. |
 //! | `expires_at` | The row is kept. | The call is *unresolved*: it awaits its result, or a person's check. |
 
 use rusqlite::types::{ToSql, Value, ValueRef};
@@ -18,8 +20,9 @@ use rusqlite::{Connection, OptionalExtension as _, Params, Row, params, params_f
 use super::ServerIdentity;
 use super::liveness::Liveness;
 use super::row::{self, RECORD_COLUMN_COUNT, RECORD_COLUMNS};
-use crate::guard::decision::NewRequest;
-use crate::guard::record::{CallId, FINISHED_CALL_RETENTION, GuardProcessId, Record, Timestamp, now};
+use super::search::{self, FoundRecord};
+use crate::guard::decision::{DecisionInput, EarlierCall};
+use crate::guard::record::{CallId, Client, FINISHED_CALL_RETENTION, GuardProcessId, Record, Timestamp, now};
 use crate::guard::store::{CallPayload, JournalTable, RecordSelector, Result};
 
 /// The table, within a transaction.
@@ -56,8 +59,8 @@ impl CallsTable<'_> {
             "DELETE FROM calls WHERE expires_at <= ?",
             // `waiter` is the guard process that got the call's latest request. Once it exits, nobody can cancel.
             " AND waiter = ?",
-            // `attempt` counts the call's requests. If there was only one, no retry is waiting.
-            " AND attempt = 1",
+            // `attempt` counts the call's requests. If there was only one, and no copy, nothing else is waiting.
+            " AND attempt = 1 AND copy_waiter IS NULL",
         );
         self.execute(statement, [soon, exiting_process])
     }
@@ -94,18 +97,16 @@ fn select_statement(condition: &str) -> String {
 }
 
 impl JournalTable for CallsTable<'_> {
-    fn records_affecting(&self, request: &NewRequest) -> Result<Vec<Record>> {
-        let server = &self.server.digest;
-        let condition = "server = ? AND tool = ? AND relevant_until > ?";
-        let mut records = self.query(condition, params![server, request.tool, request.arrived_at])?;
-        if let Some(identity) = &request.identity_digest {
-            // With `--identity charge=invoice`, the tool `charge` may run only once for each invoice. An earlier call
-            // for the same invoice therefore matters even after its `relevant_until`.
-            records.extend(self.query("server = ? AND tool = ? AND identity = ?", [server, &request.tool, identity])?);
-        }
-        records.sort_by_key(|record| record.id);
-        records.dedup_by_key(|record| record.id);
-        Ok(records)
+    fn calls_affecting(&self, input: &DecisionInput<'_>, now: Timestamp) -> Result<Vec<EarlierCall>> {
+        let describe = |FoundRecord { record, is_on_other_server }| EarlierCall {
+            is_on_other_server,
+            ..self.with_current_state(record, now)
+        };
+        Ok(search::affecting(self.connection, &self.server.digest, input)?.into_iter().map(describe).collect())
+    }
+
+    fn records_awaiting_other_call(&self, client: &Client, now: Timestamp) -> Result<Vec<Record>> {
+        search::awaiting_other_call(self.connection, client, now)
     }
 
     fn select(&self, selector: &RecordSelector) -> Result<Vec<Record>> {
@@ -113,7 +114,7 @@ impl JournalTable for CallsTable<'_> {
         match selector {
             RecordSelector::Call(id) => self.query("id = ?", [id]),
             RecordSelector::BackgroundTask { task_id, .. } => self.query("server = ? AND task = ?", [server, task_id]),
-            RecordSelector::AllWithWarningPeriod => self.query("server = ? AND held_until IS NOT NULL", [server]),
+            RecordSelector::AwaitingFix(directory) => search::awaiting_fix(self.connection, server, *directory),
         }
     }
 
@@ -146,6 +147,10 @@ impl JournalTable for CallsTable<'_> {
         let assignments = columns.join(" = ?, ") + " = ?";
         let statement = format!("UPDATE calls SET {assignments} WHERE id = ?");
         self.execute(&statement, params_from_iter(values.into_iter().chain([record.id.into()])))
+    }
+
+    fn delete(&mut self, id: CallId) -> Result<()> {
+        self.execute("DELETE FROM calls WHERE id = ?", [id])
     }
 
     fn set_arguments(&mut self, id: CallId, arguments: &str) -> Result<()> {

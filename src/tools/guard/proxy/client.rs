@@ -13,7 +13,7 @@ use crate::guard::outcome::cancellation_reason;
 use crate::guard::record::{Timestamp, now};
 use crate::guard::reply::ReplyComposer;
 use crate::guard::request::ToolRequest;
-use crate::mcp::message::Message;
+use crate::mcp::message::{ARGUMENT_LEVELS_MAX, Message};
 use crate::mcp::pipes::Line;
 use crate::mcp::rpc::{self, ErrorCode};
 
@@ -55,6 +55,7 @@ impl Proxy<'_> {
         }
         if message.json["method"] == "initialize" {
             self.questions.note_handshake(&message);
+            self.handshake_client_name = message.json["params"]["clientInfo"]["name"].as_str().map(str::to_owned);
         }
 
         if message.is_response() && self.is_guard_request_id(message.id()) {
@@ -90,7 +91,11 @@ impl Proxy<'_> {
         if message.is_request() && self.relayed_requests.len() < RELAYED_MAX {
             self.relayed_requests.insert(message.id().clone(), kind);
         }
+        let has_tool_call = message.items().any(|item| item["method"] == "tools/call");
         self.transport.send_to_server(message.text);
+        if has_tool_call {
+            self.coordinator.note_relayed_call(&mut self.journal, now());
+        }
     }
 
     /// Relays or guards a call, depending on what the server's list of tools says about the tool.
@@ -175,9 +180,13 @@ impl Proxy<'_> {
     }
 
     fn refuse_hidden_call(&mut self, message: &Message) {
-        const PROBLEM: &str = "send each tool call as one valid JSON-RPC request, outside any batch";
-        log_problem(&format!("a message was not sent: {PROBLEM}"));
-        let text = format!("{PREFIX} {MESSAGE_NOT_SENT}; {PROBLEM}.");
+        let problem = if message.has_too_deep_params() {
+            format!("the arguments of a tool call may be nested at most {ARGUMENT_LEVELS_MAX} levels deep")
+        } else {
+            "send each tool call as one valid JSON-RPC request, outside any batch".to_owned()
+        };
+        log_problem(&format!("a message was not sent: {problem}"));
+        let text = format!("{PREFIX} {MESSAGE_NOT_SENT}; {problem}.");
 
         // Each request gets an error, and so does invalid JSON, which is `null` here. A notification gets none.
         let code = if message.json.is_null() { ErrorCode::Parse } else { ErrorCode::InvalidRequest };

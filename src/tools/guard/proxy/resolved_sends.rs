@@ -32,11 +32,11 @@ impl Proxy<'_> {
         let record =
             self.journal.transaction(Durability::SurvivesProcessCrash, |table| mark_earlier_success(table, call));
         let record = record.ok().flatten();
-        if record.as_ref().is_some_and(|record| record.is_resent) {
+        // The record may have expired since the first success.
+        if record.as_ref().map_or(send.is_call_resent, |record| record.is_resent) {
             return None;
         }
 
-        // The record may have expired since the first success.
         let is_second_success =
             send.has_other_send_succeeded || record.as_ref().is_some_and(|record| record.state.is_success());
         let was_sent_again = record.as_ref().is_some_and(|record| record.latest_send_number > send.send_id.send_number);

@@ -51,7 +51,7 @@ impl Proxy<'_> {
         // The error for a cancelled task reads like a failure of the tool, with or without a stated cause. Correct that
         // to `Stopped`. An `Unknown` outcome stays, because it still needs a person.
         let reads_like_failure =
-            matches!(end.outcome, SendOutcome::Failed | SendOutcome::ErrorWithoutCause | SendOutcome::ReadsLikeTimeout);
+            matches!(end.outcome, SendOutcome::Failed | SendOutcome::ErrorWithoutCause | SendOutcome::VagueError);
         if status == "cancelled" && reads_like_failure {
             end.outcome = SendOutcome::Stopped;
         }

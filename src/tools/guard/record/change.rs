@@ -10,15 +10,17 @@
 //! | The server returns a success for send 2. | `SendEnded` | Yes |
 //! | The guard passes that success to request 2. | `ReplyDelivered` | Yes |
 
-use super::{Client, DirectoryId, GuardProcessId, Record, Resolution, SendOutcome, State, Timestamp};
+use super::{
+    Client, DirectoryId, GuardProcessId, Record, ReplyTiming, Resolution, SendOutcome, State, Timestamp, WarningKind,
+};
 
 /// An event in the life of a call. Several guards share the journal, and `process` is the one that reports the event.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum RecordChange {
     /// The server has responded, or no response will come.
     SendEnded { send_number: MessageNumber, outcome: SendOutcome },
-    /// A reply reached the client. It is late if it came after the client's presumed timeout.
-    ReplyDelivered { request_number: MessageNumber, reported_state: State, is_late: bool, at: Timestamp },
+    /// A reply reached the client.
+    ReplyDelivered { request_number: MessageNumber, reported_state: State, timing: ReplyTiming, at: Timestamp },
 
     /// A request has reached the client's presumed timeout. Some clients give up without telling the guard.
     ClientDeadlinePassed,
@@ -29,16 +31,21 @@ pub(in crate::guard) enum RecordChange {
         /// has a limit, the earlier of the two applies.
         response_overdue_at: Timestamp,
     },
+    /// The cancellation had a reason that an SDK sends only if its caller got no result.
+    CancelledBySdk,
+    /// A [copy](crate::guard) no longer waits. The time limit applies if no other request waits either.
+    CopyLeft { process: GuardProcessId, response_overdue_at: Timestamp },
     /// A person pressed Stop in the chat application, to end the call. A `ClientGaveUp` for their request follows.
     StopPressed { process: GuardProcessId, send_number: u32 },
     /// A person has checked whether the call took effect.
     ResolvedByPerson(Resolution),
 
     /// A later request of `client` got a warning about this call.
-    ClientWarned { client: Client, is_repeat: bool, at: Timestamp },
+    ClientWarned { client: Client, kind: WarningKind, at: Timestamp },
+    /// A different tool call was sent from this working directory, after this call had ended.
+    OtherCallSent { directory: DirectoryId },
     /// Another write, from this working directory, has succeeded, and may have fixed the cause of this call's error.
-    /// Old journals did not store the directory.
-    LaterWriteSucceeded { directory: Option<DirectoryId>, sent_at: Timestamp },
+    LaterWriteSucceeded { directory: DirectoryId, sent_at: Timestamp },
 
     /// The client has asked about the call's task, and the task is still running.
     BackgroundTaskPolled {
@@ -82,13 +89,13 @@ impl Record {
                 }
                 self.record_outcome(outcome);
             }
-            RecordChange::ReplyDelivered { request_number, reported_state, is_late, at } => {
+            RecordChange::ReplyDelivered { request_number, reported_state, timing, at } => {
                 // While the call runs as a background task, it has no result that a reply could deliver.
                 let is_result_still_due = self.state == State::BackgroundTask;
                 if !self.is_latest_request(request_number) || is_result_still_due {
                     return false;
                 }
-                self.note_reply_delivered(reported_state, is_late, at);
+                self.note_reply_delivered(reported_state, timing, at);
             }
 
             RecordChange::ClientDeadlinePassed => self.client_may_have_given_up = true,
@@ -102,6 +109,10 @@ impl Record {
                     self.mark_result_unseen_by_client();
                 }
             }
+            RecordChange::CancelledBySdk => self.was_cancelled_by_sdk = true,
+            RecordChange::CopyLeft { process, response_overdue_at } => {
+                self.note_copy_left(process, response_overdue_at);
+            }
             RecordChange::StopPressed { process, send_number } => {
                 let is_send_running = send_number == self.latest_send_number && self.state == State::Running;
                 if !is_send_running || self.may_other_client_be_waiting(process) {
@@ -113,7 +124,8 @@ impl Record {
             }
             RecordChange::ResolvedByPerson(resolution) => self.resolve(resolution),
 
-            RecordChange::ClientWarned { client, is_repeat, at } => self.add_warning(client, is_repeat, at),
+            RecordChange::ClientWarned { client, kind, at } => self.add_warning(client, kind, at),
+            RecordChange::OtherCallSent { directory } => return self.note_other_call_sent(directory),
             RecordChange::LaterWriteSucceeded { directory, sent_at } => {
                 if !self.is_warning_period_ended_by_write(directory, sent_at) {
                     return false;
@@ -139,12 +151,13 @@ impl Record {
     }
 
     /// Whether the client of another guard may still want the result. If so, Stop must not end the call.
-    const fn may_other_client_be_waiting(&self, this_guard: GuardProcessId) -> bool {
+    fn may_other_client_be_waiting(&self, this_guard: GuardProcessId) -> bool {
         // Another guard has received an identical request, which is still waiting for this call.
         let other_requester_waits = self.latest_request_process != this_guard && self.has_open_request();
         // Another guard has sent this call, and nothing suggests that its client has given up.
         let other_sender_waits = self.sending_process != this_guard && !self.client_may_have_given_up;
-        other_requester_waits || other_sender_waits
+        let other_copy_waits = self.waiting_copy_process.is_some_and(|process| process != this_guard);
+        other_requester_waits || other_sender_waits || other_copy_waits
     }
 
     fn is_latest_request(&self, request_number: MessageNumber) -> bool {

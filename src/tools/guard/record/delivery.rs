@@ -6,17 +6,28 @@
 //! |---|---|---|---|---|
 //! | "Sent" | Yes | No | is a second email | is sent |
 //! | "Sent", after the client's timeout | Yes | Yes | gets a warning in the period | is sent |
+//! | "Sent", too slowly for some clients | Yes | Yes | gets a warning in the period | is sent |
 //! | "Disk full", perhaps after the effect | Yes | Yes | gets a warning in the period | is sent |
+//! | "Function failed" | Yes | Yes | gets a warning until a write succeeds | gets a warning in the period |
 //! | "Error executing tool" | No | Yes | gets a warning at any time | gets a warning in the period |
 
-use super::{DirectoryId, Record, SECOND, State, Timestamp};
+use super::{DirectoryId, END_OF_TIME, Record, SECOND, State, Timestamp};
 
 const WARNING_PERIOD: i64 = 600 * SECOND;
 
+/// Whether the client may have timed out before a reply, without saying so.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(in crate::guard) enum ReplyTiming {
+    InTime,
+    /// It came before the presumed timeout, but after a shorter one that is common with the client's SDK.
+    Slow,
+    /// It came after the client's presumed timeout.
+    Late,
+}
+
 impl Record {
-    /// Records that a reply, which describes `delivered_state`, reached the client. The reply `is_late` if it came
-    /// after the client's presumed timeout.
-    pub(super) fn note_reply_delivered(&mut self, delivered_state: State, is_late: bool, at: Timestamp) {
+    /// Records that a reply, which describes `delivered_state`, reached the client.
+    pub(super) fn note_reply_delivered(&mut self, delivered_state: State, timing: ReplyTiming, at: Timestamp) {
         // Whatever the reply says, its request no longer waits.
         self.close_request();
 
@@ -27,20 +38,22 @@ impl Record {
         if !is_reply_current {
             return;
         }
+        self.was_cancelled_by_sdk = false;
 
         match self.state {
             // A success invites a retry only if the client may already have timed out.
             State::Succeeded | State::Applied => {
                 self.client_saw_result_at = Some(at);
-                self.warning_period_ends_at = if is_late { Some(at + WARNING_PERIOD) } else { None };
+                self.warning_period_ends_at = (timing != ReplyTiming::InTime).then_some(at + WARNING_PERIOD);
             }
             // These results are clear, but invite a retry: "disk full", a malformed success on which the client's SDK
-            // may throw, and "Still running".
-            State::Failed | State::SucceededButSdkMayThrow | State::RepliedStillRunning => {
+            // may throw, and "Still running". A vague error is recorded like "disk full", so that a later write can end
+            // its period.
+            State::Failed | State::SucceededButSdkMayThrow | State::RepliedStillRunning | State::VagueError => {
                 self.client_saw_result_at = Some(at);
                 self.warning_period_ends_at = Some(at + WARNING_PERIOD);
             }
-            // These replies are vague: "Error executing tool", and an ordinary result such as "Log: request timed out".
+            // These replies may hide a timeout: "Error executing tool", and a result such as "Log: request timed out".
             // The client still does not know what happened, so the result does not count as seen.
             State::ErrorWithoutCause | State::ReadsLikeTimeout => {
                 self.warning_period_ends_at = Some(at + WARNING_PERIOD);
@@ -49,18 +62,35 @@ impl Record {
             // "invalid arguments" (`Rejected`), and needs a person if the server died (`Unknown`).
             _ => {}
         }
+        self.is_repeat_of_slow_call &= self.client_saw_success_late() && timing == ReplyTiming::Slow;
     }
 
     pub(in crate::guard) const fn has_client_seen_result(&self) -> bool {
         self.client_saw_result_at.is_some()
     }
 
-    /// Whether a success reached the client only after its presumed timeout, and its warning period was not
-    /// called off.
+    /// Whether a success reached the client [slowly or late](ReplyTiming), and its warning period was not called off.
     pub(in crate::guard) const fn client_saw_success_late(&self) -> bool {
         // A success gets a warning period only if it was late.
         let is_success = matches!(self.state, State::Succeeded | State::Applied);
         is_success && self.has_client_seen_result() && self.warning_period_ends_at.is_some()
+    }
+
+    /// When the reply reached the client, even if it was too unclear to count as a seen result.
+    pub(in crate::guard) fn reply_delivered_at(&self) -> Option<Timestamp> {
+        self.client_saw_result_at.or(self.warning_period_ends_at.map(|end| end - WARNING_PERIOD))
+    }
+
+    /// Whether the client has seen a vague error, and a write that may have fixed its cause has succeeded since.
+    pub(in crate::guard) fn may_vague_error_be_fixed(&self) -> bool {
+        self.state == State::VagueError && self.has_client_seen_result() && self.warning_period_ends_at.is_none()
+    }
+
+    /// Until when a request with other arguments may be a rewording of this call, whatever warnings were given.
+    pub(in crate::guard) fn rewording_suspected_until(&self) -> Timestamp {
+        // After a vague error, a later write ends the warning period only for repeats.
+        let period = if self.state.may_hide_timeout() { WARNING_PERIOD } else { 0 };
+        self.reply_delivered_at().map_or(END_OF_TIME, |at| at + period)
     }
 
     /// Makes an identical request count as a retry again.
@@ -74,18 +104,15 @@ impl Record {
     /// A late success is treated like an error here, because the model may have seen only a timeout.
     pub(super) fn is_warning_period_ended_by_write(
         &self,
-        write_directory: Option<DirectoryId>,
+        write_directory: DirectoryId,
         write_sent_at: Timestamp,
     ) -> bool {
         // Another write cannot fix unfinished work or a malformed result.
         if matches!(self.state, State::RepliedStillRunning | State::SucceededButSdkMayThrow) {
             return false;
         }
-        // Only a write from this call's working directory counts. Old journals did not store directories, so a write
-        // without one is assumed to match.
-        let is_same_directory = write_directory.is_none_or(|directory| self.is_from_directory(directory));
         // A write that was sent before the client saw the error cannot be the client's fix for it.
         let was_sent_after_result = self.client_saw_result_at.is_some_and(|seen_at| seen_at < write_sent_at);
-        is_same_directory && was_sent_after_result
+        self.is_from_directory(write_directory) && was_sent_after_result
     }
 }

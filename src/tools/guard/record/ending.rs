@@ -33,8 +33,8 @@ impl Record {
             // A result is still due. For a background task, the server has so far returned only the ID of that task.
             State::Running | State::BackgroundTask => true,
             // A background task can end in two steps. Its status says "failed", and then its result says "timed out".
-            // The second step must still change the state from `Failed` to `Unknown`.
-            State::Failed => *outcome == SendOutcome::Unknown,
+            // The second step must still change the state to `Unknown`.
+            State::Failed | State::VagueError => *outcome == SendOutcome::Unknown,
             // The call has ended already. If a person has stopped it, for example, an error only describes the
             // cancellation.
             _ => false,
@@ -44,6 +44,7 @@ impl Record {
     /// Records a response that has passed [`Self::accepts_outcome`].
     pub(super) fn record_outcome(&mut self, outcome: &SendOutcome) {
         self.state = self.state_after(outcome);
+        self.was_followed_by_other_call = false;
         if let SendOutcome::BackgroundTask { id, lifetime_micros } = outcome {
             self.background_task_id = Some(id.clone());
             self.set_task_lifetime(*lifetime_micros);
@@ -68,9 +69,10 @@ impl Record {
             | SendOutcome::SuccessButSdkMayThrow
             | SendOutcome::RepliedStillRunning
             | SendOutcome::BackgroundTask { .. } => false,
-            SendOutcome::Failed | SendOutcome::ReadsLikeTimeout | SendOutcome::ErrorWithoutCause => {
-                self.needs_person_instead_of_warning()
-            }
+            SendOutcome::Failed
+            | SendOutcome::ReadsLikeTimeout
+            | SendOutcome::ErrorWithoutCause
+            | SendOutcome::VagueError => self.needs_person_instead_of_warning(),
             // These need a person only after a resend. For example, if send 2 is rejected, send 1 may still have
             // taken effect.
             SendOutcome::Rejected | SendOutcome::NeedsInput | SendOutcome::Stopped => self.is_resent,

@@ -8,10 +8,12 @@
 //! | seen "sent" | means a second email | no longer | after [`FINISHED_CALL_RETENTION`] |
 //! | seen "disk full" | may be a retry | during the [warning period](crate::guard) | after that period |
 //! | missed the response | may be a retry, even much later | until it is deleted | after [`LONG_RETENTION`] |
-//! | got only a vague reply | may be a retry, even much later | until it is deleted | after [`LONG_RETENTION`] |
+//! | got an unclear reply | may be a retry, even much later | until it is deleted | after [`LONG_RETENTION`] |
 //!
-//! A *vague* reply, such as "Error executing tool", may hide a timeout. It does not tell the client what happened, so
-//! the result does not count as seen, and `client_saw_result_at` stays `None`.
+//! An *unclear* reply, such as "Error executing tool", may hide a timeout, and does not tell the client what happened.
+//!
+//! Most records soon matter only to a repeat. From [`Record::relevant_to_others_until`] on, a call with other arguments
+//! does not load them, so that its cost does not grow with the number of failed calls.
 //!
 //! A record is never deleted while it is *unresolved*, as when the call is still running, or a person must check it.
 
@@ -29,7 +31,8 @@ impl Record {
             return None;
         }
 
-        let may_still_be_retried = !self.has_client_seen_result();
+        let relevant_until = self.relevant_until();
+        let may_still_be_retried = relevant_until == END_OF_TIME;
         // With `--identity charge=invoice`, each invoice may be charged only once, even if the client saw the result.
         let may_run_only_once = self.identity_digest.is_some();
         // A call that was rejected, as with "invalid arguments", had no effect that a repeat could duplicate.
@@ -38,8 +41,7 @@ impl Record {
             return Some(now + LONG_RETENTION);
         }
 
-        let end_of_warning_period = self.warning_period_ends_at.unwrap_or(LONG_AGO);
-        Some(end_of_warning_period.max(now + FINISHED_CALL_RETENTION))
+        Some(relevant_until.max(now + FINISHED_CALL_RETENTION))
     }
 
     /// Whether this call can block others until it finishes, or until a person has checked whether it took effect.
@@ -55,8 +57,8 @@ impl Record {
             State::Applied | State::NotApplied => false,
             // The server has done nothing: it has refused the call, or has asked a question such as "Confirm?".
             State::Rejected | State::NeedsInput => false,
-            // After an ordinary error or a vague response, a repeat gets through with one warning.
-            State::Failed | State::ErrorWithoutCause | State::ReadsLikeTimeout => false,
+            // After an ordinary error or an unclear response, a repeat gets through after a warning.
+            State::Failed | State::ErrorWithoutCause | State::ReadsLikeTimeout | State::VagueError => false,
             // The user has pressed Stop. A warning is normally enough, but options such as `--strict` demand a person.
             State::Stopped => self.needs_person_instead_of_warning(),
             // The server has responded, perhaps with a malformed result on which the client's SDK may throw, and will
@@ -75,17 +77,31 @@ impl Record {
         if self.state == State::Rejected {
             return LONG_AGO;
         }
-        // After a vague reply, the record is compared for as long as it exists. Such a reply also starts a warning
+        if self.may_vague_error_be_fixed() {
+            return self.rewording_suspected_until();
+        }
+        // After an unclear reply, the record is compared for as long as it exists. Such a reply also starts a warning
         // period, so this check must come before the next one.
-        let is_reply_vague = self.state.may_hide_timeout();
-        if is_reply_vague {
+        if self.state.may_hide_timeout() {
             return END_OF_TIME;
         }
-        // The client has seen a reply such as "disk full".
-        if let Some(end_of_warning_period) = self.warning_period_ends_at {
-            return end_of_warning_period;
+
+        // The client may retry until it has seen the result, and for a while after a reply such as "disk full".
+        let end_of_retries = self.warning_period_ends_at.or(self.client_saw_result_at).unwrap_or(END_OF_TIME);
+        // Even a success that was seen matters while its copy gets the repeated warning.
+        end_of_retries.max(self.repeated_warnings_end_at().unwrap_or(LONG_AGO))
+    }
+
+    /// When the record stops mattering to calls with other arguments. It is never after [`Self::relevant_until`], and
+    /// equals it throughout a call that simply succeeds.
+    ///
+    /// Two kinds of call need more records. Under `--strict`, a warning releases nothing. And a call without an
+    /// `--identity` may be a rewording of a call that has one.
+    pub(in crate::guard) fn relevant_to_others_until(&self) -> Timestamp {
+        let is_going_well = matches!(self.state, State::Running | State::Succeeded) && !self.client_may_have_given_up;
+        if !self.state.may_have_effect() || (self.identity_digest.is_some() && !is_going_well) {
+            return LONG_AGO;
         }
-        // The client may retry until it has seen the result.
-        self.client_saw_result_at.unwrap_or(END_OF_TIME)
+        self.rewording_suspected_until().min(self.all_clients_warned_at().unwrap_or(END_OF_TIME))
     }
 }

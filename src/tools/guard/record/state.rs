@@ -33,6 +33,9 @@ pub(in crate::guard) enum State {
     /// Also an error that leaves its outcome open, such as "the ticket may have been created".
     #[strum(serialize = "hidden-cause")]
     ErrorWithoutCause,
+    /// An error such as "Function failed", whose words name no cause. Agent frameworks write such errors after a
+    /// timeout, but so do many tools after an ordinary failure.
+    VagueError,
     /// The server refused the call before it had any effect.
     Rejected,
     /// The call was cancelled, normally because a person pressed the client's Stop button.
@@ -68,12 +71,14 @@ impl State {
 
     /// Whether the response may stand for a timeout, without saying so.
     pub(in crate::guard) const fn may_hide_timeout(self) -> bool {
-        matches!(self, Self::ReadsLikeTimeout | Self::ErrorWithoutCause)
+        matches!(self, Self::ReadsLikeTimeout | Self::ErrorWithoutCause | Self::VagueError)
     }
 
     /// Whether the response reports a success, or is one that a client could take for a success.
     pub(in crate::guard) const fn may_be_success(self) -> bool {
-        self.is_success() || matches!(self, Self::RepliedStillRunning | Self::BackgroundTask | Self::ReadsLikeTimeout)
+        // A vague error need not be marked as an error, as in `{"error": ""}`.
+        let may_be_mere_data = matches!(self, Self::ReadsLikeTimeout | Self::VagueError);
+        self.is_success() || may_be_mere_data || matches!(self, Self::RepliedStillRunning | Self::BackgroundTask)
     }
 
     pub(in crate::guard) const fn may_have_effect(self) -> bool {
@@ -97,6 +102,7 @@ pub(in crate::guard) enum SendOutcome {
     Failed,
     ReadsLikeTimeout,
     ErrorWithoutCause,
+    VagueError,
     Stopped,
     Unknown,
 }
@@ -113,6 +119,7 @@ impl SendOutcome {
             Self::Failed => State::Failed,
             Self::ReadsLikeTimeout => State::ReadsLikeTimeout,
             Self::ErrorWithoutCause => State::ErrorWithoutCause,
+            Self::VagueError => State::VagueError,
             Self::Stopped => State::Stopped,
             Self::Unknown => State::Unknown,
         }

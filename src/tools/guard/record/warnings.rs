@@ -4,15 +4,31 @@
 //! [repeat](crate::guard) or a rewording. So the guard answers it with a warning: "Call 7 may have taken effect". Call
 //! 7's record keeps that [`Warning`], so that the client gets through if it tries again.
 //!
+//! Trying again is not enough after the [repeated warning](crate::guard), which stays *in force* until a different
+//! tool call is sent from the client's directory, or for [`REPEATED_WARNING_PERIOD`].
+//!
 //! A model that polls a slow tool is warned only once: see [`Record::inherit_repeat_warnings`].
 
 use serde::{Deserialize, Serialize};
 
-use super::{Client, DirectoryId, GuardProcessId, Record, Timestamp};
+use super::{Client, DirectoryId, EXITED_PROCESS, GuardProcessId, Record, SECOND, Timestamp};
+
+/// The longest time for which a repeat gets the repeated warning, counted from the first one.
+const REPEATED_WARNING_PERIOD: i64 = 600 * SECOND;
 
 /// The list needs a limit, because some clients start a new guard process for each request. Dropping the oldest warning
 /// at worst warns a client twice.
 const WARNINGS_MAX: usize = 16;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(in crate::guard) enum WarningKind {
+    /// One warning, to a request with other arguments.
+    OnceToRewording,
+    /// One warning, to a request with the same arguments.
+    OnceToRepeat,
+    /// The repeated warning, which only a request with the same arguments gets.
+    Repeated,
+}
 
 /// Who was warned, and when. The journal stores this as JSON.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -25,30 +41,77 @@ pub(in crate::guard) struct Warning {
     /// Whether the warned client had other environment variables than the call. Earlier releases did not store this.
     #[serde(default, rename = "is_foreign")]
     pub(in crate::guard) has_other_environment: bool,
+    /// Whether this is a repeated warning that no different call has followed yet.
+    #[serde(default)]
+    pub(in crate::guard) awaits_other_call: bool,
     pub(in crate::guard) at: Timestamp,
 }
 
+impl Warning {
+    /// If this warning is repeated, the time at which it ends even without a different call.
+    pub(in crate::guard) const fn repeated_until(self) -> Timestamp {
+        self.at + REPEATED_WARNING_PERIOD
+    }
+}
+
 impl Record {
-    /// Whether `client` had been warned about this call by the time that its new request arrived. `is_repeat` says
-    /// whether that request has the same arguments as the call.
-    pub(in crate::guard) fn was_client_warned(&self, client: Client, is_repeat: bool, arrived_at: Timestamp) -> bool {
+    /// The first warning about this call that `client` had got by the time that its new request arrived. `is_repeat`
+    /// says whether that request has the same arguments as the call.
+    pub(in crate::guard) fn first_warning_to(
+        &self,
+        client: Client,
+        is_repeat: bool,
+        arrived_at: Timestamp,
+    ) -> Option<Warning> {
         // A warning that came after the request does not count, because the model had not read it when it asked.
         let mut warnings = self.warnings_to(client).filter(|warning| warning.at <= arrived_at);
         if is_repeat {
             // A repeat needs a warning that answered a repeat. Suppose that call 7 emails Ada, and an email to Bob gets
             // a warning. The model rightly dismisses that warning, but has not agreed to email Ada twice.
-            warnings.any(|warning| warning.is_repeat)
+            warnings.find(|warning| warning.is_repeat)
         } else {
-            // A rewording needs a warning that was given since this call started. An older one is inherited, and only
-            // lets the model poll again with the same arguments.
-            let is_inherited = |warning: Warning| warning.at < self.started_at;
-            warnings.any(|warning| !is_inherited(warning))
+            warnings.find(|warning| !self.is_inherited(warning))
         }
     }
 
-    pub(super) fn add_warning(&mut self, client: Client, is_repeat: bool, at: Timestamp) {
-        // The earlier warning already lets this client through, so a copy would only fill the list.
-        if self.warnings_given.iter().any(|given| given.process == client.process && given.is_repeat == is_repeat) {
+    /// An inherited warning only lets the model poll again with the same arguments, and does not release a rewording.
+    const fn is_inherited(&self, warning: &Warning) -> bool {
+        warning.at < self.started_at
+    }
+
+    /// The time from which [`Self::first_warning_to`] finds a warning for a rewording by any client in the call's
+    /// directory.
+    pub(super) fn all_clients_warned_at(&self) -> Option<Timestamp> {
+        let counts_for_all = |warning: &&Warning| {
+            let counts_for_own_guard = [warning.process, EXITED_PROCESS].contains(&self.latest_request_process);
+            let is_same_directory = warning.directory == self.directory.id();
+            counts_for_own_guard && is_same_directory && !warning.has_other_environment && !self.is_inherited(warning)
+        };
+        self.warnings_given.iter().find(counts_for_all).map(|warning| warning.at)
+    }
+
+    /// When the last repeated warning that is still in force ends.
+    pub(in crate::guard) fn repeated_warnings_end_at(&self) -> Option<Timestamp> {
+        let in_force = self.warnings_given.iter().filter(|warning| warning.awaits_other_call);
+        in_force.map(|warning| warning.repeated_until()).max()
+    }
+
+    /// Returns whether the record has changed.
+    pub(super) fn note_other_call_sent(&mut self, directory: DirectoryId) -> bool {
+        let mut has_changed = self.is_from_directory(directory) && !self.was_followed_by_other_call;
+        self.was_followed_by_other_call |= has_changed;
+
+        // A client of another server may have been warned in another directory than the call's.
+        for warning in self.warnings_given.iter_mut().filter(|warning| warning.directory == Some(directory)) {
+            has_changed |= std::mem::take(&mut warning.awaits_other_call);
+        }
+        has_changed
+    }
+
+    pub(super) fn add_warning(&mut self, client: Client, kind: WarningKind, at: Timestamp) {
+        let is_repeat = kind != WarningKind::OnceToRewording;
+        // Only the client's first warning counts, and later ones could push it out of the list.
+        if self.first_warning_to(client, is_repeat, at).is_some() {
             return;
         }
         if self.warnings_given.len() == WARNINGS_MAX {
@@ -60,6 +123,7 @@ impl Record {
             directory: Some(client.directory),
             is_repeat,
             has_other_environment,
+            awaits_other_call: kind == WarningKind::Repeated,
             at,
         });
     }
@@ -73,8 +137,8 @@ impl Record {
     pub(in crate::guard) fn inherit_repeat_warnings(&mut self, previous_poll: &Self, client: Client) {
         let repeat_warnings = previous_poll.warnings_to(client).filter(|warning| warning.is_repeat);
         // `has_other_environment` now compares the warned client with the new call, which that client has made itself.
-        self.warnings_given =
-            repeat_warnings.map(|warning| Warning { has_other_environment: false, ..warning }).collect();
+        let inherit = |warning| Warning { has_other_environment: false, awaits_other_call: false, ..warning };
+        self.warnings_given = repeat_warnings.map(inherit).collect();
     }
 
     /// Makes the next repeat need a new warning. This is for a change of state that no warning has described yet, as

@@ -59,7 +59,7 @@ fn escalation(call: CallId, journal_path: &Path) -> String {
     )
 }
 
-/// For every blocked call that does not get a [`refusal_text`]. Such a call is withheld, usually just once.
+/// For every blocked call that does not get a [`refusal_text`]. Such a call is withheld, often just once.
 pub(super) fn warning_text(blocking_calls: &[BlockingCall], journal_path: &Path) -> String {
     let is_repeat = blocking_calls.iter().any(|call| call.reason.relation.is_repeat());
     let cause = if is_repeat { SAME_AS_EARLIER } else { "because of an earlier call to this tool" };
@@ -88,6 +88,12 @@ fn next_step(blocking_calls: &[BlockingCall], is_repeat: bool, journal_path: &Pa
             "If {risk}, tell the user instead. Otherwise call the tool again. This warning comes after a long wait, so \
             you will get it once more before the call is sent."
         ),
+        // This must not suggest other arguments. They would be sent, and could cause the duplicate.
+        Some((WithheldUntil::OtherCallSent, _)) => format!(
+            "If {risk}, tell the user instead. Otherwise look up the current state with a tool that only reads, and \
+            then decide. Until then, a repeat gets this warning again, for up to 10 minutes.{}",
+            release_by_person(blocking_calls, journal_path).unwrap_or_default()
+        ),
         Some((WithheldUntil::EarlierCallEnds, _)) => {
             "It is not sent while the earlier call is running. Wait for that call to end, or tell the user.".to_owned()
         }
@@ -104,6 +110,23 @@ fn next_step(blocking_calls: &[BlockingCall], is_repeat: bool, journal_path: &Pa
     }
 }
 
+/// The sentences on how a person can end the repeated warning. `None` if `guard resolve` would refuse, as it does after
+/// a success.
+fn release_by_person(blocking_calls: &[BlockingCall], journal_path: &Path) -> Option<String> {
+    let mut ids = String::new();
+    for blocking in blocking_calls.iter().filter(|call| call.reason.withheld_until == WithheldUntil::OtherCallSent) {
+        if blocking.earlier.current_state.is_success() {
+            return None;
+        }
+        _ = write!(ids, "{} ", blocking.reason.earlier_call);
+    }
+    Some(format!(
+        " If the user finds that it had no effect, they can run: retryscope guard resolve {ids}{} --not-applied. \
+        Do not run that command yourself.",
+        journal_option(journal_path)
+    ))
+}
+
 /// The reason that blocks the new call for longest. Rank 1 lasts longest. The calls are listed newest first, so the
 /// newest wins a tie.
 fn longest_lasting_reason(blocking_calls: &[BlockingCall]) -> Option<WithholdReason> {
@@ -111,8 +134,9 @@ fn longest_lasting_reason(blocking_calls: &[BlockingCall]) -> Option<WithholdRea
         WithheldUntil::Forever => 1,
         WithheldUntil::ResolvedByPerson => 2,
         WithheldUntil::EarlierCallEnds => 3,
-        WithheldUntil::ClientWarnedTwice => 4,
-        WithheldUntil::ClientWarnedOnce => 5,
+        WithheldUntil::OtherCallSent => 4,
+        WithheldUntil::ClientWarnedTwice => 5,
+        WithheldUntil::ClientWarnedOnce => 6,
     })
 }
 
@@ -176,6 +200,7 @@ pub(in crate::guard) fn log_line(content: &ReplyContent, tool: &str, journal_pat
                 WithheldUntil::Forever => format!("withheld {tool}: call {call} took effect, as a person confirmed"),
                 WithheldUntil::ResolvedByPerson => format!("withheld {tool}: {}", ask_to_check(call, journal_path)),
                 WithheldUntil::EarlierCallEnds => format!("withheld {tool}: call {call} is still running"),
+                WithheldUntil::OtherCallSent => format!("withheld {tool}: call {call} may have taken effect"),
                 WithheldUntil::ClientWarnedTwice | WithheldUntil::ClientWarnedOnce => {
                     let latest_call = blocking_calls.first()?.reason.earlier_call;
                     format!("withheld {tool} once: call {latest_call} may have taken effect")

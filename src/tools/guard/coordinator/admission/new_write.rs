@@ -20,7 +20,7 @@ impl<Message> Admission<'_, Message> {
     /// Records the request, and returns the step that sends it.
     pub(super) fn record_new_write(
         &mut self,
-        predecessors: Predecessors,
+        predecessors: &Predecessors,
         earlier_calls: &[EarlierCall],
     ) -> Result<AdmissionStep> {
         let find = |id| find_call(earlier_calls, id);
@@ -29,7 +29,9 @@ impl<Message> Admission<'_, Message> {
 
         let incoming = &self.request.incoming;
         let client = self.settings.client;
-        let mut record = self.new_record();
+        predecessors.superseded_calls.iter().try_for_each(|id| self.journal.delete(*id))?;
+
+        let mut record = Record { is_repeat_of_slow_call: predecessors.follows_slow_call, ..self.new_record() };
         if let Some(previous_poll) = previous_poll {
             // Warn a polling model only once.
             record.inherit_repeat_warnings(&previous_poll.record, client);
@@ -42,7 +44,7 @@ impl<Message> Admission<'_, Message> {
 
         // `Allowed` lets this request receive the result of the call, which it has started itself.
         let binding = CallBinding::new(&record, RequestRole::Sender, ResultSharing::Allowed);
-        Ok(AdmissionStep::Send { binding, arguments: incoming.arguments.clone(), key: record.key })
+        Ok(AdmissionStep::Send { binding, arguments: incoming.arguments.clone(), key: record.key, is_resend: false })
     }
 
     /// Adds `record` to the journal as a running call, and sets its `id`.
@@ -72,6 +74,7 @@ impl<Message> Admission<'_, Message> {
             environment: RecordedEnvironment::Known(self.settings.client.environment.salted_hash()),
             is_strict: self.settings.safety.is_strict,
             started_at: self.now,
+            requested_at: incoming.arrived_at,
             replay_limit: ReplayLimit::Until(self.now + REPLAY_PERIOD),
             ..Record::default()
         }

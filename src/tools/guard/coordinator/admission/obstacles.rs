@@ -8,11 +8,11 @@
 //! |---|---|
 //! | this directory and environment | Its arguments and response |
 //! | this directory, with other variables | Its arguments |
-//! | another directory | Nothing |
+//! | another directory or server | Nothing |
 
 use super::{Admission, AdmissionStep, find_call};
 use crate::evidence::guard_reply::QUOTED_CALLS_MAX;
-use crate::guard::coordinator::{BlockingCall, ClientLearns, ReplyContent};
+use crate::guard::coordinator::{BlockingCall, CallLabel, ClientLearns, ReplyContent};
 use crate::guard::decision::{EarlierCall, RelationToEarlierCall, WithheldUntil, WithholdReason};
 use crate::guard::record::Record;
 use crate::guard::store::{CallPayload, Result};
@@ -43,9 +43,7 @@ impl<Message> Admission<'_, Message> {
             let withheld_until = self.condition_to_announce(reason.withheld_until);
             let mut blocking = self.blocking_call(WithholdReason { withheld_until, ..reason }, earlier);
 
-            // A call from another working directory may belong to another project, so it is never quoted.
-            let may_quote = reason.relation != RelationToEarlierCall::RepeatInOtherDirectory;
-            if may_quote && blocking_calls.len() < QUOTED_CALLS_MAX {
+            if !reason.relation.is_from_elsewhere() && blocking_calls.len() < QUOTED_CALLS_MAX {
                 blocking.payload = self.quotable_payload(&blocking)?;
                 self.stop_replaying_quoted_result(&blocking)?;
             }
@@ -53,6 +51,25 @@ impl<Message> Admission<'_, Message> {
         }
 
         Ok(AdmissionStep::Reply(ReplyContent::WithheldWithWarning(blocking_calls), ClientLearns::Warning(reasons)))
+    }
+
+    /// Replays a success that can reach the client only as an error. A loop would retry after it, so the reply counts
+    /// as the first warning, and the result stays unseen.
+    pub(super) fn replay_as_warning(
+        &mut self,
+        earlier: &EarlierCall,
+        response: Option<String>,
+    ) -> Result<AdmissionStep> {
+        let record = &earlier.record;
+        self.journal.save(&Record { was_result_quoted_in_warning: true, ..record.clone() })?;
+
+        let reason = WithholdReason {
+            earlier_call: record.id,
+            relation: RelationToEarlierCall::RepeatInSameDirectory,
+            withheld_until: WithheldUntil::ClientWarnedOnce,
+        };
+        let label = CallLabel { call: record.id, sent_at: record.started_at };
+        Ok(AdmissionStep::Reply(ReplyContent::Replay(label, response), ClientLearns::Warning(vec![reason])))
     }
 
     /// Chooses what the warning says about the next try. This affects only its text.

@@ -35,6 +35,10 @@ pub(super) enum Defect {
     AcceptsLateWarning,
     /// The guard keeps blocking a retry, although it must let a warned client through.
     ForgetsWarnings,
+    /// The guard gives the repeated warning only once.
+    SeesOtherCallEverywhere,
+    /// The guard keeps giving the repeated warning after a different call.
+    MissesOtherCalls,
 }
 
 const LIGHT_ON: Event = Event::Request { guard: 0, arguments_index: 0 };
@@ -87,7 +91,7 @@ fn assert_found(defect: Defect, setup: Setup, start: &[Event], problem: &str) {
 #[test]
 fn the_exploration_finds_a_guard_that_accepts_a_warning_to_other_arguments() {
     // This server reports every timeout as it does in `POSSIBLE_TIMEOUT`: in the text of an ordinary result.
-    let setup = Setup { returns_timeouts_as_results: true, ..DEFAULT };
+    let setup = Setup { timeout_response: ResponseKind::ReadsLikeTimeout, ..DEFAULT };
     // The search must find the rest. "Light off" gets a warning. The guard then sends a second "light on", although an
     // identical retry needs a warning of its own.
     assert_found(Defect::AcceptsWarningToOtherArguments, setup, &POSSIBLE_TIMEOUT, "an operation was repeated");
@@ -132,4 +136,13 @@ fn the_exploration_finds_a_guard_that_accepts_a_late_warning() {
 fn the_exploration_finds_a_guard_that_forgets_its_warnings() {
     // The client repeats its request after a warning, and gets the same warning instead of being let through.
     assert_found(Defect::ForgetsWarnings, DEFAULT, &POSSIBLE_TIMEOUT, "a client was withheld again");
+}
+
+#[test]
+fn the_exploration_finds_a_guard_that_repeats_its_warning_too_little_or_too_much() {
+    let setup = Setup { timeout_response: ResponseKind::HiddenCause, ..DEFAULT };
+    let start = [LIGHT_ON, Event::Respond { open_send: 0, response: ResponseKind::HiddenCause }];
+
+    assert_found(Defect::SeesOtherCallEverywhere, setup, &start, "a blind retry was sent");
+    assert_found(Defect::MissesOtherCalls, setup, &start, "the repeated warning outlasted a read");
 }

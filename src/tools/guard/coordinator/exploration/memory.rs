@@ -7,8 +7,9 @@
 use std::collections::BTreeMap;
 
 use super::Defect;
-use crate::guard::decision::NewRequest;
-use crate::guard::record::{CallId, GuardProcessId, Record};
+use super::world::GUARD_COUNT;
+use crate::guard::decision::{DecisionInput, EarlierCall};
+use crate::guard::record::{CallId, Client, GuardProcessId, Record, Timestamp};
 use crate::guard::store::{CallPayload, Durability, JournalStore, JournalTable, RecordSelector, Result};
 
 #[derive(Clone, Default, Hash)]
@@ -17,6 +18,8 @@ pub(super) struct MemoryJournal {
     /// The current process id of each of the two guards.
     pub(super) live_processes: [GuardProcessId; 2],
     pub(super) defect: Option<Defect>,
+    /// Whether each guard has a server of its own. A write then still outdates the results of both.
+    pub(super) has_two_servers: bool,
     /// The checker sets this while a guard records the server's response to a write.
     pub(super) is_recording_response: bool,
 }
@@ -31,20 +34,46 @@ impl JournalStore for MemoryJournal {
     fn transaction<T>(&mut self, _: Durability, work: impl FnOnce(&mut dyn JournalTable) -> Result<T>) -> Result<T> {
         work(self)
     }
+
+    fn read<T>(&self, work: impl FnOnce(&dyn JournalTable) -> Result<T>) -> Option<T> {
+        work(self).ok()
+    }
 }
 
 impl JournalTable for MemoryJournal {
-    /// The checker has one server and one tool, so every record is relevant until the time at which the guard starts to
-    /// ignore it.
-    fn records_affecting(&self, request: &NewRequest) -> Result<Vec<Record>> {
+    /// Leaves out the same records as the real journal, so that the checker notices if one of them mattered.
+    fn calls_affecting(&self, input: &DecisionInput<'_>, now: Timestamp) -> Result<Vec<EarlierCall>> {
+        let request = input.new_request;
+        let mut calls = Vec::new();
+        for StoredCall { record, .. } in self.calls.values() {
+            let is_on_other_server =
+                self.has_two_servers && record.sending_process % GUARD_COUNT != input.client.process % GUARD_COUNT;
+            let is_repeat = record.arguments_digest == request.arguments_digest;
+            let is_warned_under_strict = input.safety.is_strict && !record.warnings_given.is_empty();
+            let until = if is_repeat || is_warned_under_strict {
+                record.relevant_until()
+            } else {
+                record.relevant_to_others_until()
+            };
+            if until > request.arrived_at {
+                calls.push(EarlierCall { is_on_other_server, ..self.with_current_state(record.clone(), now) });
+            }
+        }
+        Ok(calls)
+    }
+
+    fn records_awaiting_other_call(&self, _: &Client, now: Timestamp) -> Result<Vec<Record>> {
+        if self.defect == Some(Defect::MissesOtherCalls) {
+            return Ok(Vec::new());
+        }
         let records = self.calls.values().map(|stored| &stored.record);
-        Ok(records.filter(|record| record.relevant_until() > request.arrived_at).cloned().collect())
+        Ok(records.filter(|record| record.relevant_until() > now).cloned().collect())
     }
 
     fn select(&self, selector: &RecordSelector) -> Result<Vec<Record>> {
         let is_selected = |record: &&Record| match selector {
             RecordSelector::Call(id) => record.id == *id,
-            RecordSelector::AllWithWarningPeriod => record.warning_period_ends_at.is_some(),
+            RecordSelector::AwaitingFix(_) => record.warning_period_ends_at.is_some(),
             // The checker's server starts no background jobs.
             RecordSelector::BackgroundTask { .. } => false,
         };
@@ -72,12 +101,19 @@ impl JournalTable for MemoryJournal {
                 // The guard tells clients apart by their environment variables. With this defect, a retry gets through
                 // even if the only warning went to another client.
                 Some(Defect::AcceptsWarningInOtherEnvironment) => warning.has_other_environment = false,
+                Some(Defect::SeesOtherCallEverywhere) => warning.awaits_other_call = false,
                 _ => {}
             }
         }
+        stored.was_followed_by_other_call |= self.defect == Some(Defect::SeesOtherCallEverywhere);
         if self.defect == Some(Defect::ForgetsWarnings) {
             stored.warnings_given.clear();
         }
+        Ok(())
+    }
+
+    fn delete(&mut self, id: CallId) -> Result<()> {
+        self.calls.remove(&id);
         Ok(())
     }
 

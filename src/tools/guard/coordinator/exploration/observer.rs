@@ -74,6 +74,8 @@ pub(super) struct Write {
     /// Whether the write took effect, according to a person who has checked.
     pub(super) resolution: Option<Resolution>,
     arguments_index: usize,
+    /// The guard that sent the write.
+    guard: usize,
     /// The working directory of the guard that sent the write, 0 or 1.
     directory: usize,
     /// That guard's set of environment variables, 0 or 1.
@@ -104,8 +106,19 @@ pub(super) struct Observer {
     running_writes: WriteSet,
     /// The writes for which a person has pressed the client's Stop button. They may be repeated after a warning.
     stopped_by_person: WriteSet,
-    /// The writes whose result mentions a timeout without being an error. They too may be repeated after a warning.
+    /// The writes whose result may stand for a timeout, without saying so. They too may be repeated after a warning.
     writes_that_read_like_timeout: WriteSet,
+    /// Those of them that returned a vague error, whose cause a later write may fix.
+    vague_failures: WriteSet,
+    /// The writes that a client without their result may repeat only after a different call: those that have succeeded,
+    /// have hidden the cause of their error, or were cancelled by an SDK.
+    needs_other_call: WriteSet,
+    /// The writes beside which an identical request has waited that came no later than their own.
+    copied_writes: WriteSet,
+    /// The writes that a different call has followed.
+    followed_writes: WriteSet,
+    /// The writes that have ended in an ambiguous error, or whose guard has crashed while they ran.
+    unknown_writes: WriteSet,
     /// The failed writes that may be repeated without a warning, like "write file" once "create folder" has succeeded.
     possibly_fixed_failures: WriteSet,
 
@@ -125,6 +138,11 @@ impl Observer {
             writes: vec![],
             stopped_by_person: WriteSet::NONE,
             writes_that_read_like_timeout: WriteSet::NONE,
+            vague_failures: WriteSet::NONE,
+            needs_other_call: WriteSet::NONE,
+            copied_writes: WriteSet::NONE,
+            followed_writes: WriteSet::NONE,
+            unknown_writes: WriteSet::NONE,
             running_writes: WriteSet::NONE,
             outdated_writes: WriteSet::NONE,
             possibly_fixed_failures: WriteSet::NONE,
@@ -136,6 +154,17 @@ impl Observer {
     pub(super) fn resolve(&mut self, write: usize, resolution: Resolution) {
         self.has_had_trouble = true;
         self.writes[write].resolution.get_or_insert(resolution);
+    }
+
+    /// A tool call goes to the server. It is a read, unless it has an `arguments_index`.
+    pub(super) fn send_other_call(&mut self, guard: usize, arguments_index: Option<usize>) {
+        let is_followed =
+            |write| self.is_same_directory(write, guard) && arguments_index != Some(self.writes[write].arguments_index);
+        self.followed_writes.extend(self.all_writes().filter(is_followed));
+    }
+
+    fn is_same_server(&self, write: usize, guard: usize) -> bool {
+        !self.setup.has_two_servers || self.writes[write].guard == guard
     }
 
     /// The two guards may have different working directories, as for two projects.
@@ -164,6 +193,7 @@ impl Observer {
         self.has_arguments(write, request.arguments_index)
             && self.is_same_directory(write, request.guard)
             && self.is_same_environment(write, request.guard)
+            && self.is_same_server(write, request.guard)
     }
 
     fn all_writes(&self) -> WriteSet {

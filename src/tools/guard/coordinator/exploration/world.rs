@@ -25,12 +25,14 @@ use crate::guard::record::{Client, END_OF_TIME, GuardProcessId, ReplayLimit, SEC
 use crate::guard::store::JournalTable as _;
 
 const CLIENT_TIMEOUT: i64 = 20 * SECOND;
+/// The shortest default timeout of a known client.
+const EARLY_TIMEOUT: i64 = 5 * SECOND;
 /// The two sets of arguments from which a client chooses, by an `arguments_index`.
 const ARGUMENTS: [&str; 2] = ["first", "reworded"];
 
 /// The guards start with the process ids 0 and 1, and a restart adds this number to the id. So `id % GUARD_COUNT` is
 /// always the guard's index.
-const GUARD_COUNT: GuardProcessId = 2;
+pub(super) const GUARD_COUNT: GuardProcessId = 2;
 
 /// Made once, because every explored crash starts a guard, and hashing its environment is slow without optimisation.
 static ENVIRONMENTS: LazyLock<[Environment; 2]> = LazyLock::new(|| {
@@ -59,6 +61,10 @@ pub(super) struct World {
     now: Timestamp,
     /// Keeps `Event::ReachWaitLimit` from being tried a second time.
     has_reached_wait_limit: bool,
+    /// The same for `Event::PassEarlyTimeout`.
+    can_pass_early_timeout: bool,
+    /// The same for `Event::Read`.
+    can_read: bool,
     /// The guards' messages to the server that have no response yet.
     open_sends: Vec<OpenSend>,
     /// The open form, if any, in which a guard asks a person whether a write took effect.
@@ -69,8 +75,12 @@ impl World {
     /// The guards run with the options of `actual`, and the observer judges them by the options of `promised`. The two
     /// differ only in tests which prove that the checker notices a faulty guard.
     pub(super) fn new(promised: Setup, actual: Setup) -> Self {
-        let journal =
-            MemoryJournal { live_processes: [0, 1], defect: actual.planted_defect, ..MemoryJournal::default() };
+        let journal = MemoryJournal {
+            live_processes: [0, 1],
+            defect: actual.planted_defect,
+            has_two_servers: actual.has_two_servers,
+            ..MemoryJournal::default()
+        };
         let guards = journal.live_processes.map(|process| actual.start_guard(process));
         let observer = Observer::new(promised);
         Self {
@@ -80,6 +90,8 @@ impl World {
             guards,
             now: 0,
             has_reached_wait_limit: false,
+            can_pass_early_timeout: promised.may_time_out_early,
+            can_read: actual.has_read,
             open_sends: vec![],
             question: None,
         }
@@ -94,7 +106,22 @@ impl World {
             }
             Event::PersonStops { request } => {
                 self.observer.press_stop(request);
-                self.cancel(request, CancellationReason::Other);
+                let reason = if self.setup.stops_through_sdk {
+                    CancellationReason::CallerGotNoResult
+                } else {
+                    CancellationReason::Other
+                };
+                self.cancel(request, reason);
+            }
+            Event::Read { guard } => {
+                self.can_read = false;
+                self.observer.send_other_call(guard, None);
+                self.guards[guard].note_relayed_call(&mut self.journal, self.now);
+            }
+            Event::PassEarlyTimeout => {
+                self.can_pass_early_timeout = false;
+                self.now += EARLY_TIMEOUT;
+                self.observer.mark_replies_read();
             }
             // A guard delays a possible retry for a few seconds, in case the earlier call ends. That time is now up.
             Event::ReachWaitLimit => {
@@ -167,7 +194,7 @@ impl World {
     fn make_request(&mut self, guard: GuardIndex, arguments_index: usize) -> PromiseResult {
         // Advance the clock before and after the request, so that no other event has the same time. The guard compares
         // times to tell whether a reply came before the request or after it.
-        let made_at = self.now + 1;
+        let made_at = self.now + if self.setup.has_simultaneous_requests { 1 } else { SECOND };
         self.now = made_at + 1;
         let must_send = self.observer.must_send_at_once(guard, arguments_index);
         self.observer.make_request(guard, arguments_index, made_at);
@@ -184,7 +211,13 @@ impl World {
         // Each request has its own idempotency key, as if a language model had made one up each time.
         let key = Some(index.to_string());
         let arguments_digest = ARGUMENTS[request.arguments_index].into();
-        let incoming = NewRequest { arguments_digest, key, arrived_at: request.made_at, ..NewRequest::default() };
+        let incoming = NewRequest {
+            arguments_digest,
+            key,
+            may_time_out_early: self.setup.may_time_out_early,
+            arrived_at: request.made_at,
+            ..NewRequest::default()
+        };
         let client_message = index;
         self.guards[request.guard].submit(&mut self.journal, request_id(index), client_message, incoming, self.now)
     }
@@ -207,7 +240,7 @@ impl World {
                     self.send_to_server(guard, request, send_id, key)?;
                 }
                 ProxyAction::Reply { message: request, answer, mut receipt } => {
-                    self.observer.reply(request, &answer)?;
+                    self.observer.reply(request, &answer, self.now)?;
 
                     let is_warning = matches!(answer, ReplyContent::WithheldWithWarning(_));
                     if is_warning && self.setup.planted_defect == Some(Defect::AcceptsLateWarning) {

@@ -8,7 +8,8 @@
 use crate::guard::decision::EarlierCall;
 use crate::guard::environment::Environment;
 use crate::guard::record::{
-    Client, END_OF_TIME, GuardProcessId, Record, RecordedDirectory, RecordedEnvironment, ReplayLimit, State, Timestamp,
+    Client, END_OF_TIME, GuardProcessId, Record, RecordedDirectory, RecordedEnvironment, ReplayLimit, SECOND, State,
+    Timestamp,
 };
 
 /// When the new request arrives, in microseconds. The origin is arbitrary, so earlier times may be negative.
@@ -42,17 +43,28 @@ pub(super) fn call_whose_client_lacks_outcome(current_state: State) -> EarlierCa
         directory: RecordedDirectory::Known(client().directory),
         environment: RecordedEnvironment::Known(client().environment.salted_hash()),
         state: current_state,
+        requested_at: NOW - SECOND,
         latest_request_process: client().process,
         response_overdue_at: END_OF_TIME,
         // The result is still recent enough to be replayed.
         replay_limit: ReplayLimit::Until(NOW + 1),
         ..Record::default()
     };
-    EarlierCall { record, current_state, is_awaited_by_client: false }
+    EarlierCall {
+        record,
+        current_state,
+        is_awaited_by_client: false,
+        has_lost_its_request: true,
+        is_on_other_server: false,
+    }
 }
 
 pub(super) fn running_and_awaited() -> EarlierCall {
-    EarlierCall { is_awaited_by_client: true, ..call_whose_client_lacks_outcome(State::Running) }
+    EarlierCall {
+        is_awaited_by_client: true,
+        has_lost_its_request: false,
+        ..call_whose_client_lacks_outcome(State::Running)
+    }
 }
 
 /// A call whose client has missed the outcome, and which is too old for a replay.

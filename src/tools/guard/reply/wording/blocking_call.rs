@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use super::{REMINDER_COLUMNS_MAX, RESULT_COLUMNS_MAX, cite_call, quote_response};
 use crate::evidence::guard_reply::QUOTED_ARGUMENTS;
 use crate::guard::coordinator::{BlockingCall, CallLabel};
-use crate::guard::decision::RelationToEarlierCall;
+use crate::guard::decision::{RelationToEarlierCall, WithheldUntil};
 use crate::guard::record::{ReplayLimit, State, now};
 use crate::guard::review::WAIT_BEFORE_CHECK;
 use crate::mcp::rpc::excerpt;
@@ -47,13 +47,13 @@ pub(super) fn describe_blocking_call(blocking: &BlockingCall) -> String {
     text
 }
 
-/// If the client repeats a call whose result it has missed, that result is normally replayed. This explains two
-/// exceptions: another environment, and an outdated result. Others, such as the result's age, get no sentence.
+/// If the client repeats a call whose result it has missed, that result is normally replayed. This explains three
+/// exceptions: another environment, an outdated result and a copy. Others, such as the result's age, get no sentence.
 fn why_not_replayed(
     BlockingCall { reason, earlier, is_from_other_environment, .. }: &BlockingCall,
 ) -> Option<&'static str> {
-    // `outcome_phrase` already says that the call "came from another directory".
-    if reason.relation == RelationToEarlierCall::RepeatInOtherDirectory {
+    // `outcome_phrase` already says where the call came from.
+    if reason.relation.is_from_elsewhere() {
         return None;
     }
     if *is_from_other_environment {
@@ -68,6 +68,10 @@ fn why_not_replayed(
     {
         return Some("Another write may have changed the data since.");
     }
+    // Only a copy gets the repeated warning about a result that was seen.
+    if reason.withheld_until == WithheldUntil::OtherCallSent && earlier.record.has_client_seen_result() {
+        return Some("Identical calls were made at the same moment, and only that one ran.");
+    }
     None
 }
 
@@ -77,6 +81,9 @@ fn outcome_phrase(blocking: &BlockingCall) -> &'static str {
     let BlockingCall { reason, earlier, .. } = blocking;
     if reason.relation == RelationToEarlierCall::RepeatInOtherDirectory {
         return "came from another directory, and may have taken effect.";
+    }
+    if reason.relation == RelationToEarlierCall::RepeatOnOtherServer {
+        return "went to a server with another command, such as an earlier release, and may have taken effect.";
     }
 
     let record = &earlier.record;
@@ -101,6 +108,7 @@ fn outcome_phrase(blocking: &BlockingCall) -> &'static str {
             "returned text that reads like a timeout. Unless that text is only data, its outcome is unknown."
         }
         State::ErrorWithoutCause => "returned an error that hides its cause or its outcome. It may have taken effect.",
+        State::VagueError => "returned what reads like an error without a cause. It may have taken effect.",
         State::Stopped => "was stopped, but may have taken effect.",
         // Only `Unknown` occurs, because a call without an effect blocks nothing.
         State::Unknown | State::NeedsInput | State::Rejected | State::NotApplied => unknown_outcome_phrase(blocking),

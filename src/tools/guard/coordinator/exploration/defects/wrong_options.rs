@@ -8,6 +8,8 @@ use crate::guard::coordinator::exploration::{
     DEFAULT, Event, KNOWS_CLIENT_TIMEOUT, ResponseKind, STRICT, Setup, TRUSTING_KEYS, World, explore_from_start,
 };
 
+const IMPATIENT: Setup = Setup { may_time_out_early: true, ..DEFAULT };
+
 struct WrongOptions {
     reality: Setup,
     guard_options: Setup,
@@ -28,6 +30,14 @@ fn the_exploration_finds_a_guard_that_is_weaker_than_its_promises() {
         WrongOptions { reality: KNOWS_CLIENT_TIMEOUT, guard_options: DEFAULT, problem: RETRY_WAS_SENT },
         // The guard only warns, when it should wait for a person.
         WrongOptions { reality: STRICT, guard_options: KNOWS_CLIENT_TIMEOUT, problem: RETRY_WAS_SENT },
+        // The guard takes a copy for a retry.
+        WrongOptions {
+            reality: Setup { has_simultaneous_requests: true, ..DEFAULT },
+            guard_options: DEFAULT,
+            problem: "a write was lost",
+        },
+        // The guard does not know that its client may time out after 5 s.
+        WrongOptions { reality: IMPATIENT, guard_options: DEFAULT, problem: "an operation was repeated" },
         // The guard waits for a person, when it should only warn.
         WrongOptions { reality: KNOWS_CLIENT_TIMEOUT, guard_options: STRICT, problem: "a person was needed" },
     ];

@@ -21,6 +21,11 @@ impl Observer {
             return Ok(());
         }
 
+        // Requests at one moment are no retries, so each success needs its own effect, unless a request was lost.
+        if self.setup.has_simultaneous_requests && !self.has_had_trouble && self.stopped_by_person.is_empty() {
+            return Err("a write was lost, because one effect answered two simultaneous requests");
+        }
+
         // The guard has reused the success of an earlier call. That is right only if the call has an identical write,
         // whose result was not yet outdated when the client made this request.
         //
@@ -43,7 +48,10 @@ impl Observer {
                 let (response, write) = ResponseKind::parse(text);
                 // `ReadsLikeTimeout` is a result whose text mentions a timeout. It may well be a success, such as
                 // "Saved the note 'Request timed out'".
-                let may_be_success = matches!(response, ResponseKind::Success | ResponseKind::ReadsLikeTimeout);
+                let may_be_success = matches!(
+                    response,
+                    ResponseKind::Success | ResponseKind::ReadsLikeTimeout | ResponseKind::VagueError
+                );
                 if may_be_success { Some(self.writes[write].call) } else { None }
             }
             // No response is stored (`None`), so the guard reports that a person has confirmed the effect.

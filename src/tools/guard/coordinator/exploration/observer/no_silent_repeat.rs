@@ -15,14 +15,31 @@
 //! |---|---|---|
 //! | "Hello" | Both checks | The retry check |
 //! | "Hi", which may be a rewording | The retry check | No check |
+//!
+//! Code may retry without reading a warning. So in some cases, the repeat check also demands a different call since the
+//! write. That is the only demand if the write went to another server.
 
 use super::{Observer, PromiseResult, Request, RequestStatus, WriteSet};
+use crate::guard::record::Resolution;
 
 impl Observer {
     /// Fails if running the tool for this request may duplicate a write without the client's consent.
     pub(super) fn check_no_silent_repeat(&self, request_index: usize) -> PromiseResult {
         let request = &self.requests[request_index];
         let at_risk: WriteSet = self.all_writes().filter(|write| self.is_at_risk_of_duplicate(write, request));
+
+        let known = request.known_when_made;
+        let unknown_elsewhere = self.unknown_writes.filter(|write| {
+            !self.is_same_server(write, request.guard)
+                && self.has_arguments(write, request.arguments_index)
+                && !self.has_person_checked(write)
+                && self.writes[write].requests_received == 1
+        });
+        if !unknown_elsewhere
+            .all(|write| known.warned_with_same_arguments.contains(write) && self.followed_writes.contains(write))
+        {
+            return Err("another server's unknown operation was repeated blindly");
+        }
 
         // The repeat check.
         let repeated = at_risk.filter(|write| {
@@ -33,6 +50,9 @@ impl Observer {
         }
         if !repeated.all(|write| self.may_send_repeat(write, request)) {
             return Err("an operation was repeated although the client did not know its outcome");
+        }
+        if repeated.any(|write| self.is_blind_retry(write, request)) {
+            return Err("a blind retry was sent, although no different call had followed the write");
         }
 
         // The retry check.
@@ -47,7 +67,12 @@ impl Observer {
     /// request.
     fn is_at_risk_of_duplicate(&self, write: usize, request: &Request) -> bool {
         let known = request.known_when_made;
-        if !self.writes[write].may_have_effect() {
+        if !self.writes[write].may_have_effect() || !self.is_same_server(write, request.guard) {
+            return false;
+        }
+        // After a vague error, a later write releases the repeat, as it does after "disk full".
+        let may_be_fixed = self.vague_failures.contains(write) && self.possibly_fixed_failures.contains(write);
+        if may_be_fixed && self.has_arguments(write, request.arguments_index) {
             return false;
         }
         // A client that has read "sent", and asks again, wants a second email. A "sent" that came after the client's
@@ -92,6 +117,14 @@ impl Observer {
         // The client has no result, so the guard should give it the stored one. The tool may run again only if that
         // result is of no use, and the client was warned.
         was_warned && self.is_result_of_no_use(write, request)
+    }
+
+    /// Whether a warning is not enough for this repeat, because nothing shows that the client has read it.
+    fn is_blind_retry(&self, write: usize, request: &Request) -> bool {
+        let is_applied = self.writes[write].resolution == Some(Resolution::Applied);
+        (self.needs_other_call.contains(write) || is_applied)
+            && !request.known_when_made.apparent_failures.contains(write)
+            && !self.followed_writes.contains(write)
     }
 
     /// Whether the write's result would not tell this client that its request has been carried out.

@@ -3,7 +3,7 @@
 //!
 //! 1. No person is needed, unless there has been *trouble*. Trouble is a timeout, an ambiguous error, a crash, or a
 //!    person recording whether a call took effect.
-//! 2. A request is sent at once, unless there has been trouble, or the guard has one of the four excuses in
+//! 2. A request is sent at once, unless there has been trouble, or the guard has one of the five excuses in
 //!    [`Observer::must_send_at_once`].
 //!
 //! Neither rule applies with `--strict`, which tells the guard to ask a person whenever it is in doubt.
@@ -41,12 +41,21 @@ impl Observer {
                 && request.arguments_index == arguments_index
                 && self.directory(request.guard) == self.directory(guard)
                 && self.environment(request.guard) == self.environment(guard)
+                && (request.guard == guard || !self.setup.has_two_servers)
         });
         if is_identical_request_waiting {
             return false;
         }
 
-        // Excuse 4 is an earlier write that the client has seen fail. A success that came after the timeout also
+        // Excuse 4: The guard may repeat the warning that an identical, simultaneous request has got.
+        let is_repeated = |write| self.has_arguments(write, arguments_index) && !self.followed_writes.contains(write);
+        if self.setup.has_simultaneous_requests
+            && self.client_knowledge(guard).warned_with_same_arguments.any(is_repeated)
+        {
+            return false;
+        }
+
+        // Excuse 5 is an earlier write that the client has seen fail. A success that came after the timeout also
         // looks like a failure.
         let failures = self.client_knowledge(guard).apparent_failures;
         !failures.any(|write| self.may_warn_about_failure(write, guard, arguments_index))
@@ -55,7 +64,9 @@ impl Observer {
     /// Whether a new request may get a warning about a failed write, such as a "write file" that got "no such folder".
     fn may_warn_about_failure(&self, write: usize, guard: usize, arguments_index: usize) -> bool {
         // The environment is not compared, because the client may have restarted with other variables before retrying.
-        let is_repeat = self.has_arguments(write, arguments_index) && self.is_same_directory(write, guard);
+        let is_repeat = self.has_arguments(write, arguments_index)
+            && self.is_same_directory(write, guard)
+            && self.is_same_server(write, guard);
         if !is_repeat {
             return false;
         }

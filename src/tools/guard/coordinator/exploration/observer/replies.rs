@@ -9,26 +9,33 @@
 //! | After the timeout, but read | The write has succeeded, but the model may not know. | A warning |
 //! | After the timeout, and unread | The outcome is in doubt. | The first write's result |
 
-use super::{ClientKnowledge, Observer, PromiseResult, Request, RequestStatus, WriteSet};
+use super::{ClientKnowledge, Observer, PromiseResult, Request, RequestStatus, ResponseKind, WriteSet};
 use crate::guard::coordinator::{BlockingCall, ReplyContent};
-use crate::guard::decision::RelationToEarlierCall;
+use crate::guard::decision::WithheldUntil;
+use crate::guard::record::{Resolution, SECOND, Timestamp};
 
 impl Observer {
     /// The guard replies to the request at `index`. Fails if the reply breaks one of the guard's promises.
-    pub(in super::super) fn reply(&mut self, index: usize, reply: &ReplyContent) -> PromiseResult {
+    pub(in super::super) fn reply(&mut self, index: usize, reply: &ReplyContent, now: Timestamp) -> PromiseResult {
         let asks_person = reply.call_to_ask_about().is_some();
         if asks_person {
             self.check_asking_person_is_justified()?;
         }
         self.check_no_lost_write(index, reply)?;
         self.check_no_result_from_other_environment(index, reply)?;
+        self.check_other_servers_cause_only_warnings(index, reply)?;
+        self.check_repeated_warnings_are_justified(index, reply)?;
 
         // The guard must stop reusing a result once a warning has quoted it, even though it cannot be sure whether the
         // warning was read.
         self.outdated_writes.extend(self.results_quoted_in_warning(index, reply));
 
-        let learned_if_read = self.knowledge_from_reply(index, reply)?;
+        let mut learned_if_read = self.knowledge_from_reply(index, reply)?;
         let request = &mut self.requests[index];
+        // Such a client may have reported a timeout to its model instead of the success.
+        if self.setup.may_time_out_early && now >= request.made_at + 5 * SECOND && !self.setup.safety.is_strict {
+            learned_if_read.apparent_failures.extend(std::mem::take(&mut learned_if_read.successes));
+        }
         match request.status {
             RequestStatus::Waiting => {
                 request.knowledge_gained = learned_if_read;
@@ -56,13 +63,47 @@ impl Observer {
         Ok(())
     }
 
+    /// Fails if the client gets the repeated warning, although one warning would do.
+    fn check_repeated_warnings_are_justified(&self, request_index: usize, reply: &ReplyContent) -> PromiseResult {
+        let guard = self.requests[request_index].guard;
+        let is_justified = |write| {
+            self.needs_other_call.contains(write)
+                || self.writes[write].resolution == Some(Resolution::Applied)
+                || (self.setup.stops_through_sdk && self.stopped_by_person.contains(write))
+                || (self.setup.timeout_response == ResponseKind::HiddenCause
+                    && self.writes_that_read_like_timeout.contains(write))
+                || self.copied_writes.contains(write)
+                || !self.is_same_server(write, guard)
+        };
+        let mut repeated =
+            blocking_calls(reply).iter().filter(|it| it.reason.withheld_until == WithheldUntil::OtherCallSent);
+        if repeated.all(|blocking| self.writes_of_call(blocking.earlier.record.id).any(is_justified)) {
+            Ok(())
+        } else {
+            Err("a warning was repeated although one would do")
+        }
+    }
+
+    fn check_other_servers_cause_only_warnings(&self, request_index: usize, reply: &ReplyContent) -> PromiseResult {
+        let guard = self.requests[request_index].guard;
+        for blocking in blocking_calls(reply) {
+            let is_on_other_server =
+                self.writes_of_call(blocking.earlier.record.id).any(|write| !self.is_same_server(write, guard));
+            let needs_person = blocking.reason.withheld_until == WithheldUntil::ResolvedByPerson;
+            if is_on_other_server && (needs_person || blocking.payload.response.is_some()) {
+                return Err("another server's call caused a refusal, or was quoted");
+            }
+        }
+        Ok(())
+    }
+
     /// The writes whose result the client learns from a warning, as in "Not sent, because call 7 succeeded".
     fn results_quoted_in_warning(&self, request_index: usize, reply: &ReplyContent) -> WriteSet {
         let mut quoted = WriteSet::NONE;
         for blocking in blocking_calls(reply) {
             // The guard also hides a result from another working directory, which may belong to another project.
-            let is_from_other_directory = blocking.reason.relation == RelationToEarlierCall::RepeatInOtherDirectory;
-            let is_result_hidden = is_from_other_directory || self.is_from_other_environment(blocking, request_index);
+            let is_result_hidden =
+                blocking.reason.relation.is_from_elsewhere() || self.is_from_other_environment(blocking, request_index);
             if blocking.earlier.current_state.has_replayable_result() && !is_result_hidden {
                 quoted.extend(self.writes_of_call(blocking.earlier.record.id));
             }

@@ -17,6 +17,10 @@ impl Observer {
     /// Each client has its own guard, and `guard` is the index of both.
     pub(in super::super) fn make_request(&mut self, guard: usize, arguments_index: usize, made_at: Timestamp) {
         self.mark_replies_read();
+        if self.setup.has_simultaneous_requests {
+            self.copied_writes.extend(self.running_writes.filter(|write| self.has_arguments(write, arguments_index)));
+        }
+
         let known_when_made = self.client_knowledge(guard);
         self.requests.push(Request {
             guard,
@@ -42,9 +46,17 @@ impl Observer {
     ///
     /// A Stop does not count as trouble, so the guard must handle it without asking anyone for help.
     pub(in super::super) fn press_stop(&mut self, request: usize) {
-        if self.requests[request].status == RequestStatus::Waiting {
+        // An SDK's own cancellation proves that its caller got no result, even if the reply was on its way.
+        if self.requests[request].status == RequestStatus::Waiting || self.setup.stops_through_sdk {
             // A stopped write may never get a result, so the guard may repeat it after a warning.
-            self.stopped_by_person.extend(self.writes_identical_to(request));
+            let stopped = self.writes_identical_to(request);
+            self.stopped_by_person.extend(stopped);
+            if self.setup.stops_through_sdk && self.requests[request].has_executed {
+                self.needs_other_call
+                    .extend(stopped.filter(|write| {
+                        self.running_writes.contains(write) && self.writes[write].resolution.is_none()
+                    }));
+            }
             self.leave_without_outcome(request);
         }
         self.requests[request].status = RequestStatus::Done;
@@ -65,6 +77,9 @@ impl Observer {
     /// A crash ends all the requests to this guard. If a request is `JustAnswered`, the client keeps the reply.
     pub(in super::super) fn crash(&mut self, guard: usize) {
         self.has_had_trouble = true;
+        let is_lost = |write: usize| self.writes[write].guard == guard && !self.stopped_by_person.contains(write);
+        self.unknown_writes.extend(self.running_writes.filter(is_lost));
+
         for index in 0..self.requests.len() {
             if self.requests[index].guard != guard {
                 continue;
@@ -77,7 +92,7 @@ impl Observer {
     }
 
     /// Time has moved on, so the clients have read all the replies that were on their way.
-    fn mark_replies_read(&mut self) {
+    pub(in super::super) fn mark_replies_read(&mut self) {
         for request in self.requests.iter_mut().filter(|request| request.status == RequestStatus::JustAnswered) {
             request.status = RequestStatus::Done;
         }

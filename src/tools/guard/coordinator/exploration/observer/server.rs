@@ -1,10 +1,10 @@
 //! The simulated server of the [model checker](super::super). It has no real tool, and only notes the facts by which
 //! the guard is judged, such as which writes are [outdated](crate::guard).
 
-use super::{Observer, Request, Write};
+use super::{Observer, Request, RequestStatus, Write};
 use crate::guard::record::CallId;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(in super::super) enum ResponseKind {
     Success,
     /// An error before any effect, such as invalid arguments.
@@ -13,6 +13,10 @@ pub(in super::super) enum ResponseKind {
     OrdinaryError,
     /// A result that mentions a timeout but is not marked as an error, such as "Saved the note 'Request timed out'".
     ReadsLikeTimeout,
+    /// An error such as "Error executing tool".
+    HiddenCause,
+    /// An error such as "Function failed".
+    VagueError,
     /// An error such as "timed out", which leaves the outcome unknown.
     AmbiguousError,
 }
@@ -26,8 +30,9 @@ impl Observer {
         call: CallId,
         key: Option<String>,
     ) -> Result<usize, &'static str> {
-        let environment = self.environment(self.requests[request].guard);
-        if let Some(write) = self.write_recognised_by_key(key.as_deref(), environment) {
+        let Request { guard, arguments_index, .. } = self.requests[request];
+        self.send_other_call(guard, Some(arguments_index));
+        if let Some(write) = self.write_recognised_by_key(key.as_deref(), self.environment(guard)) {
             self.writes[write].requests_received += 1;
             // The tool does not run again. But the guard cannot see that, and must assume that other calls may have
             // been undone.
@@ -58,19 +63,32 @@ impl Observer {
         self.running_writes.insert(new_write);
         self.requests[request].has_executed = true;
 
+        // An identical request may be waiting already. It is no retry of this one if it came first, or at the same time.
+        let is_copy = |(index, other): (usize, &Request)| {
+            let is_no_later = index < request || (index > request && self.setup.has_simultaneous_requests);
+            let is_unanswered = matches!(other.status, RequestStatus::Waiting | RequestStatus::TimedOut);
+            is_no_later && is_unanswered && other.arguments_index == arguments_index
+        };
+        if self.requests.iter().enumerate().any(is_copy) {
+            self.copied_writes.insert(new_write);
+        }
+
         // Only the newest write is now up to date. It may undo the writes of other calls, and it replaces any earlier
         // write of its own call.
         self.outdated_writes = earlier_writes;
 
         // This write may fix a failure that the client has seen in the same project, as "create folder" does for "write
         // file". If it succeeds, the failed write may be repeated without a warning.
-        let failures = self.client_knowledge(guard).apparent_failures;
+        let known = self.client_knowledge(guard);
+        let mut failures = known.apparent_failures;
+        failures.extend(self.vague_failures.filter(|write| known.ever_in_doubt.contains(write)));
         let failures_it_may_fix = failures.filter(|write| self.is_same_directory(write, guard));
 
         self.writes.push(Write {
             call,
             resolution: None,
             arguments_index,
+            guard,
             directory: self.directory(guard),
             environment: self.environment(guard),
             key,
@@ -83,6 +101,21 @@ impl Observer {
 
     /// The server responds to the write at `index`. Returns the text of the response.
     pub(in super::super) fn respond(&mut self, index: usize, response: ResponseKind) -> String {
+        // Only a call that comes after the end of a write counts. A Stop or a person may have ended this one before.
+        let has_ended_before = self.stopped_by_person.contains(index) || self.writes[index].resolution.is_some();
+        let is_first_end = !has_ended_before
+            && self.writes_of_call(self.writes[index].call).all(|write| write == index)
+            && self.writes[index].requests_received == 1;
+        if is_first_end {
+            self.followed_writes.remove(index);
+            if response == ResponseKind::AmbiguousError {
+                self.unknown_writes.insert(index);
+            }
+        }
+        if response == ResponseKind::Success || (is_first_end && response == ResponseKind::HiddenCause) {
+            self.needs_other_call.insert(index);
+        }
+
         self.running_writes.remove(index);
         // The write may have taken effect only now, and so have undone calls that started after it.
         self.mark_other_calls_outdated(self.writes[index].call);
@@ -94,7 +127,13 @@ impl Observer {
         match response {
             ResponseKind::Success => self.possibly_fixed_failures.extend(write.failures_it_may_fix),
             // The guard may warn about this write, but needs no person.
-            ResponseKind::ReadsLikeTimeout => self.writes_that_read_like_timeout.insert(index),
+            ResponseKind::ReadsLikeTimeout | ResponseKind::HiddenCause => {
+                self.writes_that_read_like_timeout.insert(index)
+            }
+            ResponseKind::VagueError => {
+                self.writes_that_read_like_timeout.insert(index);
+                self.vague_failures.insert(index);
+            }
             // The outcome is unknown. From now on, the checker allows the guard to delay requests and to ask a person.
             ResponseKind::AmbiguousError => self.has_had_trouble = true,
             ResponseKind::Rejection | ResponseKind::OrdinaryError => {}
@@ -112,8 +151,15 @@ impl Observer {
 }
 
 impl ResponseKind {
-    const ALL: [Self; 5] =
-        [Self::Success, Self::Rejection, Self::OrdinaryError, Self::ReadsLikeTimeout, Self::AmbiguousError];
+    const ALL: [Self; 7] = [
+        Self::Success,
+        Self::Rejection,
+        Self::OrdinaryError,
+        Self::ReadsLikeTimeout,
+        Self::HiddenCause,
+        Self::VagueError,
+        Self::AmbiguousError,
+    ];
 
     /// The text of a response is one digit for its kind and one for its write. "02" is the success of write 2.
     fn text(self, write: usize) -> String {

@@ -65,6 +65,9 @@ impl World {
             if self.guards[guard].pending_count() > 0 {
                 events.push(Event::ReconsiderRequests { guard });
             }
+            if self.can_read {
+                events.push(Event::Read { guard });
+            }
             // To keep the search finite, only a guard that has never restarted gets `Event::Crash`. A guard without any
             // request has nothing to lose in a crash.
             let has_had_request = self.observer.requests.iter().any(|request| request.guard == guard);
@@ -86,6 +89,10 @@ impl World {
             events.push(Event::SilentTimeout);
         }
 
+        if self.can_pass_early_timeout && !self.open_sends.is_empty() {
+            events.push(Event::PassEarlyTimeout);
+        }
+
         // A guard delays its decision on a possible retry for a few seconds, in case the earlier write ends.
         // `ReachWaitLimit` moves the clock to the end of that delay.
         let has_delayed_request = self.unanswered_requests().any(PendingRequest::is_delayed);
@@ -95,14 +102,13 @@ impl World {
     }
 
     fn add_responses(&self, events: &mut Vec<Event>) {
-        // The server returns "Request timed out" either as an ordinary result or as an error.
-        let timeout = if self.setup.returns_timeouts_as_results {
-            ResponseKind::ReadsLikeTimeout
-        } else {
-            ResponseKind::AmbiguousError
-        };
         for open_send in 0..self.open_sends.len() {
-            let responses = [ResponseKind::Success, ResponseKind::Rejection, ResponseKind::OrdinaryError, timeout];
+            let responses = [
+                ResponseKind::Success,
+                ResponseKind::Rejection,
+                ResponseKind::OrdinaryError,
+                self.setup.timeout_response,
+            ];
             events.extend(responses.map(|response| Event::Respond { open_send, response }));
             // The guard records a success, and crashes before it replies. This uses up a send, so it needs no limit.
             events.push(Event::CrashWhileReplying { open_send });
@@ -121,7 +127,8 @@ impl World {
     /// A person runs `guard resolve`, to say whether a write took effect.
     fn add_resolve_commands(&self, events: &mut Vec<Event>) {
         for (index, write) in self.observer.writes.iter().enumerate() {
-            if write.resolution.is_none() && self.journal.calls[&write.call].record.is_unresolved() {
+            let is_listed = self.journal.calls.get(&write.call).is_some_and(|stored| stored.record.is_unresolved());
+            if write.resolution.is_none() && is_listed {
                 events.extend(RESOLUTIONS.map(|resolution| Event::Resolve { write: index, resolution }));
             }
         }

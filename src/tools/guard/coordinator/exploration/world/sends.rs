@@ -50,6 +50,8 @@ impl World {
             ResponseKind::Rejection => SendOutcome::Rejected,
             ResponseKind::OrdinaryError => SendOutcome::Failed,
             ResponseKind::ReadsLikeTimeout => SendOutcome::ReadsLikeTimeout,
+            ResponseKind::HiddenCause => SendOutcome::ErrorWithoutCause,
+            ResponseKind::VagueError => SendOutcome::VagueError,
             ResponseKind::AmbiguousError => SendOutcome::Unknown,
         };
         let text = self.observer.respond(write, response);

@@ -6,11 +6,14 @@
 //! |---|---|---|---|
 //! | `ClientWarnedOnce` | The warning came in time | Is sent | |
 //! | `ClientWarnedTwice` | The client had timed out, and may have missed the warning | Is warned too | Is sent |
+//! | `OtherCallSent` | The client may retry blindly | Is warned too | Is sent only after a read, or after 10 minutes |
 
-use super::{ARGUMENTS, World};
+use super::{ARGUMENTS, CLIENT_TIMEOUT, World};
+use crate::guard::coordinator::exploration::memory::MemoryJournal;
 use crate::guard::coordinator::exploration::observer::PromiseResult;
 use crate::guard::coordinator::{ProxyAction, ReplyContent};
 use crate::guard::decision::{NewRequest, WithheldUntil};
+use crate::guard::record::{CallId, SECOND, Timestamp};
 
 impl World {
     /// If `answer` is a warning, repeats the request, and checks that the guard follows the table above.
@@ -20,6 +23,10 @@ impl World {
         answer: &ReplyContent,
     ) -> PromiseResult {
         let ReplyContent::WithheldWithWarning(blocking_calls) = answer else { return Ok(()) };
+        for blocking in blocking_calls.iter().filter(|it| it.reason.withheld_until == WithheldUntil::OtherCallSent) {
+            self.check_repeated_warning(request_index, blocking.reason.earlier_call)?;
+        }
+
         let all_withheld_until = |event| blocking_calls.iter().all(|blocking| blocking.reason.withheld_until == event);
         let repeats_needed = if all_withheld_until(WithheldUntil::ClientWarnedOnce) {
             1
@@ -57,6 +64,40 @@ impl World {
                 return Err("a client was withheld again after it had read the warning");
             }
             guard.note_reply_written(&mut journal, receipt, self.now);
+        }
+        Ok(())
+    }
+
+    fn check_repeated_warning(&self, request_index: usize, call: CallId) -> PromiseResult {
+        let request = &self.observer.requests[request_index];
+        // A late warning does not count as the first one.
+        if self.now >= request.made_at + CLIENT_TIMEOUT {
+            return Ok(());
+        }
+
+        let mut guard = self.guards[request.guard].clone();
+        let mut journal_after_read = self.journal.clone();
+        guard.note_relayed_call(&mut journal_after_read, self.now);
+        let repeat = |journal: &MemoryJournal, at: Timestamp| {
+            let arguments_digest = ARGUMENTS[request.arguments_index].into();
+            let repeated = NewRequest { arguments_digest, arrived_at: at, ..NewRequest::default() };
+            guard.clone().submit(&mut journal.clone(), "repeat".to_owned(), request_index, repeated, at)
+        };
+        let is_warned = |action| match action {
+            Some(ProxyAction::Reply { answer: ReplyContent::WithheldWithWarning(calls), .. }) => {
+                calls.iter().any(|blocking| blocking.reason.earlier_call == call)
+            }
+            _ => false,
+        };
+
+        if matches!(repeat(&self.journal, self.now), Some(ProxyAction::Send { .. })) {
+            return Err("a blind retry was sent after the repeated warning");
+        }
+        if is_warned(repeat(&journal_after_read, self.now)) {
+            return Err("the repeated warning outlasted a read");
+        }
+        if is_warned(repeat(&self.journal, self.now + 600 * SECOND)) {
+            return Err("the repeated warning outlasted 10 minutes");
         }
         Ok(())
     }
