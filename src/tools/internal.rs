@@ -28,6 +28,11 @@ pub const fn import_has_open_calls(analysis: &crate::import::Analysis) -> bool {
     analysis.summary.open_calls > 0
 }
 
+/// Whether a call with an unknown outcome was followed by a call that may have repeated it.
+pub const fn import_may_have_repeated_open_call(analysis: &crate::import::Analysis) -> bool {
+    analysis.summary.possibly_repeated_open_calls > 0
+}
+
 /// The field `openCalls` of `retryscope import --format json`.
 pub fn import_open_calls(analysis: &crate::import::Analysis) -> &[OpenCall] {
     &analysis.open_calls

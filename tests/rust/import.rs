@@ -18,6 +18,7 @@ mod fuzz;
 mod guard_replies;
 mod har;
 mod identity;
+mod later_calls;
 mod limits;
 mod lookups;
 mod open_calls;

@@ -58,6 +58,9 @@ pub struct Summary {
     pub(crate) doubts: usize,
     /// Calls that are in no finding, and whose outcome the logs do not settle.
     pub(crate) open_calls: usize,
+    /// The open calls that a later call may have repeated.
+    #[serde(skip)]
+    pub(crate) possibly_repeated_open_calls: usize,
     /// Whether only an idempotency key rules out a second effect of some task.
     pub(super) trusts_keys: bool,
     /// The JSON report lists these in `errors`.
@@ -282,6 +285,7 @@ impl AnalysisBuilder {
 
         let mut open = self.open_calls.finish();
         self.summary.open_calls = open.count;
+        self.summary.possibly_repeated_open_calls = open.possibly_repeated_count;
         self.summary.trusts_keys = open.trusts_keys;
         if open.listed.len() < open.count {
             self.warnings.push(format!(

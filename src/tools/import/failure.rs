@@ -111,6 +111,11 @@ pub(super) fn is_structured_content_ambiguous(structured: &Value, whole: &Value)
     to_outcome(classification).is_ambiguous()
 }
 
+/// Whether an error says that the agent's harness did not run the call, for example for lack of a permission.
+pub(super) fn says_call_did_not_run(error: &str) -> bool {
+    classify_error(error, None).reason == Reason::NotRunByHarness
+}
+
 /// Whether a tool's error may be about the response of the API behind it, and not about the call's `arguments`.
 pub(super) fn may_blame_upstream_response(text: &str, arguments: &Arguments) -> bool {
     let call = CallInfo { tool: None, arguments: Some(&arguments.to_shown_map().into()) };

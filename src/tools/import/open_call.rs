@@ -12,6 +12,9 @@
 //!
 //! Two other kinds of call can be open: [SQL that looks like a read](super::repeated_sql), and a write that
 //! [succeeded twice](repeated_success).
+//!
+//! An open call *may have been repeated* if a later call in its conversation or trace was sent, and
+//! [may act](super::purpose). That makes a check incomplete.
 
 use std::collections::{HashMap, HashSet};
 
@@ -25,7 +28,7 @@ use super::format::LogFormat;
 use super::memory;
 use super::options::Options;
 use super::source_file::SourceFile;
-use super::task::{Call, CallOutcome, ResponseOrigin, Task, TimedOutcome};
+use super::task::{Call, CallOutcome, LogPosition, ResponseOrigin, Task, TimedOutcome};
 use crate::evidence::history::LinkReason;
 use crate::evidence::{Fingerprint, Outcome};
 
@@ -46,6 +49,8 @@ pub(super) struct UnsettledCall {
     pub kind: OpenCallKind,
     pub task: Task,
     pub next_write: Option<Task>,
+    /// The first later call that may have repeated it.
+    pub next_action: Option<LogPosition>,
 }
 
 impl UnsettledCall {
@@ -53,15 +58,16 @@ impl UnsettledCall {
         let call = &task.calls[index];
         let mut alone = task.with_only(call);
         alone.calls[0].end = call.end.or(last_outcome(call));
-        let next_write = match call.context.as_deref() {
-            Some(context) => {
-                alone.file_index = context.file_index;
-                alone.trace_or_session_id.clone_from(&context.trace_or_session_id);
-                context.next_write.clone()
-            }
-            None => task.calls.get(index + 1).map(|next| task.with_only(next)),
+        let (next_write, next_action) = if let Some(context) = call.context.as_deref() {
+            alone.file_index = context.file_index;
+            alone.trace_or_session_id.clone_from(&context.trace_or_session_id);
+            (context.next_write.clone(), context.next_action)
+        } else {
+            let next_write = task.calls.get(index + 1).map(|next| task.with_only(next));
+            let next_action = next_write.as_ref().and_then(LogPosition::of_sent_call);
+            (next_write, next_action)
         };
-        Self { kind, task: alone, next_write }
+        Self { kind, task: alone, next_write, next_action }
     }
 }
 
@@ -188,12 +194,15 @@ pub(super) struct OpenCallList {
 /// A call that is open, unless it succeeded under its key in another task.
 struct Candidate {
     request: Option<Fingerprint>,
+    may_be_repeated: bool,
     /// `None` if it did not fit in memory.
     listed: Option<Box<UnsettledCall>>,
 }
 
 pub(super) struct OpenCalls {
     pub count: usize,
+    /// How many of them may have been repeated.
+    pub possibly_repeated_count: usize,
     /// In the order of the logs.
     pub listed: Vec<UnsettledCall>,
     /// Whether only an idempotency key rules out a second effect of some task.
@@ -226,8 +235,13 @@ impl OpenCallList {
         }
 
         if let Some([first, repeat]) = repeated_success(task) {
-            let next_write = Some(task.with_only(repeat));
-            self.add(UnsettledCall { kind: OpenCallKind::RepeatedWrite, task: task.with_only(first), next_write });
+            let repeat = task.with_only(repeat);
+            self.add(UnsettledCall {
+                kind: OpenCallKind::RepeatedWrite,
+                task: task.with_only(first),
+                next_action: LogPosition::of_sent_call(&repeat),
+                next_write: Some(repeat),
+            });
         }
         let is_settled_by_key = calls_with_unknown_effect(task).len() > unsettled.len();
         let is_repeated_under_key = task.effect_count() + task.uncertain_effects > 1 && task.has_shared_key();
@@ -243,17 +257,19 @@ impl OpenCallList {
             self.listed_bytes +=
                 memory::lone_call_bytes(&call.task) + call.next_write.as_ref().map_or(0, memory::lone_call_bytes);
         }
-        self.candidates.push(Candidate { request, listed: fits.then(|| Box::new(call)) });
+        let may_be_repeated = call.next_action.is_some();
+        self.candidates.push(Candidate { request, may_be_repeated, listed: fits.then(|| Box::new(call)) });
     }
 
     pub(super) fn finish(mut self) -> OpenCalls {
         let candidate_count = self.candidates.len();
         self.candidates.retain(|candidate| !candidate.request.is_some_and(|request| self.successes.contains(&request)));
         let count = self.candidates.len();
+        let possibly_repeated_count = self.candidates.iter().filter(|candidate| candidate.may_be_repeated).count();
 
         let mut listed: Vec<_> = self.candidates.into_iter().filter_map(|candidate| Some(*candidate.listed?)).collect();
         listed.sort_by_key(|open| (open.task.file_index, open.task.calls[0].line));
-        OpenCalls { count, listed, trusts_keys: self.trusts_keys || count < candidate_count }
+        OpenCalls { count, possibly_repeated_count, listed, trusts_keys: self.trusts_keys || count < candidate_count }
     }
 }
 
@@ -265,6 +281,9 @@ pub struct OpenCall {
     #[serde(flatten)]
     pub(super) located: LocatedCall,
     pub(super) next_write: Option<LocatedCall>,
+    /// The file and line of a later call that may have repeated it, unless that is `next_write`.
+    #[serde(skip)]
+    pub(super) other_action: Option<(Text, usize)>,
     /// The call alone, from which its run is built.
     #[serde(skip)]
     pub(super) task: Task,
@@ -280,14 +299,20 @@ pub(super) struct LocatedCall {
 }
 
 impl OpenCall {
-    pub(super) fn new(UnsettledCall { kind, task, next_write }: UnsettledCall, files: &[SourceFile]) -> Self {
+    pub(super) fn new(
+        UnsettledCall { kind, task, next_write, next_action }: UnsettledCall,
+        files: &[SourceFile],
+    ) -> Self {
         let locate = |task: &Task| LocatedCall {
             file: files[task.file_index].name.clone(),
             trace: task.trace_or_session_id.as_deref().map(Text::new),
             tool: Text::new(&fit(&Text::new(&task.operation), TOOL_NAME_WIDTH_MAX, "...")),
             call: FindingCall::new(&task.calls[0], task),
         };
-        Self { kind, located: locate(&task), next_write: next_write.as_ref().map(locate), task }
+        let sent_write = next_write.as_ref().and_then(LogPosition::of_sent_call);
+        let other_action = if sent_write.is_some() { None } else { next_action };
+        let other_action = other_action.map(|action| (files[action.file_index].name.clone(), action.line));
+        Self { kind, located: locate(&task), next_write: next_write.as_ref().map(locate), other_action, task }
     }
 }
 

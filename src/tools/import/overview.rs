@@ -166,7 +166,12 @@ impl OpenCall {
                     add("", arguments_text(&next.call));
                 }
             }
-            None => add("Then", "no other write".to_owned()),
+            None if self.other_action.is_none() => add("Then", "no other write".to_owned()),
+            None => {}
+        }
+        if let Some((file, line)) = &self.other_action {
+            let line = if *line == 0 { String::new() } else { format!(":{line}") };
+            add("Then", format!("a call at {file}{line} that is no recognised read"));
         }
         details
     }

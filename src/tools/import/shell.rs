@@ -18,9 +18,11 @@ mod http;
 mod origin;
 mod preconditions;
 mod programs;
+mod purpose;
 mod scripts;
 mod syntax;
 mod tokens;
+mod unrecognised;
 mod visibility;
 mod wrappers;
 mod write_list;
@@ -29,14 +31,12 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use self::arguments::ComparedArguments;
 pub(super) use self::arguments::is_ignored_option;
 pub(super) use self::code::string_literals;
 pub(super) use self::http::parse_body;
 use self::origin::WriteOrigin;
 pub(super) use self::preconditions::Preconditions;
 pub(super) use self::programs::is_transport_option;
-use self::syntax::Parser;
 pub(super) use self::visibility::OutputVisibility;
 pub(super) use self::write_list::WriteList;
 use super::access::Access;
@@ -122,40 +122,15 @@ impl SourceText {
         finder::find_writes(self)
     }
 
-    /// Describes a source without a recognised write, such as `cargo test`, as one command that reads. It still needs
-    /// arguments to compare, because `--write-tool` may declare it a write.
-    pub(super) fn as_one_read(&self) -> CommandWrite {
-        let words: Vec<String> = self.text().split_whitespace().map(str::to_owned).collect();
-        let ComparedArguments { fields, key, key_name, credential_headers, .. } =
-            ComparedArguments::of_arguments(&words);
-
-        // The line is parsed to find the program, because its first word may be a secret: `TOKEN="a b" deploy`.
-        let mut parser = Parser::with_budget_for(self.text());
-        let commands = parser.parse(self.text());
-        // Commands inside `$(...)` are skipped.
-        let first_command = commands.iter().find(|command| !command.is_substituted);
-        let program = first_command
-            .map(|command| scripts::base_name(&command.words[0]))
-            .filter(|name| looks_like_program_name(name));
-
-        CommandWrite {
-            program: program.unwrap_or("command").to_owned(),
-            subcommand: String::new(),
-            operation: String::new(),
-            tool_kind: ToolKind::Command,
-            access: Access::Read,
-            compared_arguments: write_list::json_for_comparison("", "", &fields),
-            key,
-            key_name,
-            credential_headers,
-            place_in_command: PlaceInCommand::new(ProgramKind::Client),
-            origin: None,
-        }
+    /// A shell line without a prefix such as `sleep 5 &&`. `None` for code.
+    pub(super) fn without_prefix(&self) -> Option<String> {
+        if let Self::Shell(line) = self { Some(unrecognised::without_prefix(line)) } else { None }
     }
-}
 
-fn looks_like_program_name(word: &str) -> bool {
-    word.chars().all(|letter| letter.is_alphanumeric() || "._-+".contains(letter))
+    /// Describes a source without a recognised write, such as `cargo test`.
+    pub(super) fn as_one_read(&self) -> CommandWrite {
+        unrecognised::as_one_read(self)
+    }
 }
 
 /// The programs that write in a shell line.

@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use retryscope_core::trace::Report;
 
-pub(super) use self::call::{Call, CallContext, excerpt};
+pub(super) use self::call::{Call, CallContext, LogPosition, excerpt};
 pub(super) use self::delivery::Delivery;
 pub(super) use self::key::LoggedKey;
 pub(super) use self::outcome::{CallOutcome, TimedOutcome, is_success};

@@ -22,7 +22,7 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value};
 
-use self::classify::{classify_tool, collect_sql, is_known_to_change_data, may_be_lookup};
+use self::classify::{classify_tool, collect_sql, is_known_to_change_data, may_be_lookup, purpose};
 pub(super) use self::input::UNNAMED_INPUT;
 use self::input::has_unparsed_json;
 pub(super) use self::input::parse_named_arguments;
@@ -35,12 +35,13 @@ use super::access::{self, Access};
 use super::failure::command::PlaceInCommand;
 use super::limit::Limit;
 use super::options::TrackedOptions;
+use super::purpose::Purpose;
 use super::repeated_sql::SqlStatements;
 use super::shell::{self, SourceText, WriteList};
 use super::task::LoggedKey;
 use super::tool_kind::ToolKind;
 use crate::evidence::arguments::Arguments;
-use crate::evidence::{json_size, words};
+use crate::evidence::{Fingerprint, json_size, payload, words};
 
 /// The arguments in which a general HTTP tool takes its body.
 const BODY_FIELDS: [&str; 3] = ["body", "json", "data"];
@@ -57,6 +58,7 @@ pub(super) struct ToolUse {
     pub kind: ToolKind,
     /// Whether it reads or writes.
     pub access: Access,
+    pub purpose: Purpose,
     pub payload: Payload,
     pub outline: WriteOutline,
     /// False if the call is only assumed to write, as `frobnicate` is.
@@ -66,6 +68,8 @@ pub(super) struct ToolUse {
     /// Its place in the command line, which decides whether this write caused the line's error. `None` unless the tool
     /// runs a command or code.
     pub place_in_command: Option<PlaceInCommand>,
+    /// For a command or code, a hash of its arguments without any prefix such as `cd shop &&`.
+    pub command_hash: Option<Fingerprint>,
     /// Whether `--write-tool` or `--read-tool` decided its access.
     pub is_declared_read_or_write: bool,
 }
@@ -90,7 +94,13 @@ impl ToolUses {
         // `--write-tool` and `--read-tool` override every guess below. Their patterns may match any of these texts.
         let match_candidates = [Some(tool), Some(base_name), source.as_ref().map(SourceText::text), action.as_deref()];
         let match_candidates: Vec<&str> = match_candidates.into_iter().flatten().collect();
-        let declared = options.declared_access(&match_candidates);
+        // A prefix may hide a write, so only `--write-tool` looks behind one.
+        let has_write_tools = !options.given.write_tools.is_empty();
+        let after_prefix = if has_write_tools { source.as_ref().and_then(SourceText::without_prefix) } else { None };
+        let declared = match after_prefix.and_then(|command| options.declared_access(&[&command])) {
+            Some(Access::Create) => Some(Access::Create),
+            _ => options.declared_access(&match_candidates),
+        };
         let is_declared_read = declared == Some(Access::Read);
 
         // Arguments that were too large to parse may hide a write, unless the user says that the tool only reads.
@@ -102,13 +112,19 @@ impl ToolUses {
         let mut sql = SqlStatements::default();
         let mut uses = match (&source, &action) {
             (Some(source), _) => {
-                let found = if is_declared_read { WriteList::default() } else { source.find_writes() };
+                let mut found = source.find_writes();
+                if is_declared_read {
+                    found = WriteList { purpose: found.purpose, ..WriteList::default() };
+                }
                 limits_reached.extend(found.limits_reached);
                 sql = found.sql;
                 // Every call has at least one use, so a source without a known write, such as `cargo test`, becomes a
                 // single read. That read is stored as a `shell::CommandWrite` whose `access` is `Read`.
                 let commands = if found.writes.is_empty() { vec![source.as_one_read()] } else { found.writes };
-                commands.into_iter().map(|command| ToolUse::in_source(tool, command, &input, options)).collect()
+                commands
+                    .into_iter()
+                    .map(|command| ToolUse::in_source(tool, command, found.purpose, &input, options))
+                    .collect()
             }
             (None, Some(action)) => vec![ToolUse::through_gateway(tool, action, input, options, &mut sql)],
             (None, None) => vec![ToolUse::direct(tool, input, options, &mut sql)],
@@ -117,6 +133,7 @@ impl ToolUses {
         if let Some(access) = declared {
             for tool_use in &mut uses {
                 tool_use.access = access;
+                tool_use.purpose = if is_declared_read { tool_use.purpose.min(Purpose::Read) } else { Purpose::MayAct };
                 tool_use.is_declared_read_or_write = true;
             }
         }
@@ -132,6 +149,7 @@ impl ToolUse {
     fn in_source(
         tool: &str,
         mut command: shell::CommandWrite,
+        purpose: Purpose,
         input: &Map<String, Value>,
         options: &TrackedOptions,
     ) -> Self {
@@ -151,6 +169,9 @@ impl ToolUse {
             outline: WriteOutline::of_command(&command, options),
             is_known_to_change_data: command.access.may_duplicate(),
             may_be_lookup: false,
+            // The `stable` hash ignores fields that change by themselves, such as a timestamp.
+            command_hash: Some(payload::fingerprints(command.fields()).stable),
+            purpose,
             kind: command.tool_kind,
             access: command.access,
             payload: Payload { key, arguments: Some(Arc::new(arguments)), task_field_hash: None },
@@ -167,6 +188,8 @@ impl ToolUse {
             outline: WriteOutline::of_tool(tool, kind, &input, options),
             is_known_to_change_data: is_known_to_change_data(tool, kind, &input),
             may_be_lookup: may_be_lookup(tool, kind, &input),
+            command_hash: None,
+            purpose: purpose(tool, access),
             kind,
             access,
             payload: Payload::new(access::base_name(tool), input, options),
@@ -201,6 +224,8 @@ impl ToolUse {
             outline,
             is_known_to_change_data: is_known_to_change_data(action, kind, &inner),
             may_be_lookup: may_be_lookup(action, kind, &inner),
+            command_hash: None,
+            purpose: purpose(action, access),
             kind,
             access,
             payload,

@@ -52,7 +52,7 @@ fn a_clean_result_is_short_and_states_its_coverage() {
 #[test]
 fn other_files_are_skipped_in_a_directory_but_refused_by_name() {
     let scratch = Scratch::new("others");
-    scratch.write("p/s.jsonl", clean());
+    scratch.write("p/s.jsonl", clean().replace(TIMEOUT, "done"));
     scratch.write("p/s/tool-results/a.json", lines(&retried("quoted")));
     let others = [
         "",

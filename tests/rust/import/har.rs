@@ -220,10 +220,10 @@ fn a_repeated_search_passes_with_the_option_that_the_report_names() {
     entries[2]["request"]["url"] = "https://shop.test/pay".into();
     let log = har(&entries);
 
-    let lenient = retryscope(&["import", "-", "--check"], &log);
+    let checked = retryscope(&["import", "-", "--check"], &log);
 
-    assert_eq!(lenient.status, 0);
-    assert_contains(&lenient.stdout, &["succeeded twice", "--read-tool"]);
+    assert_eq!(checked.status, 2);
+    assert_contains(&checked.stdout, &["succeeded twice", "--read-tool"]);
     assert_eq!(strict_status(&log, &["--read-tool", "POST /orders"]), 0);
 }
 

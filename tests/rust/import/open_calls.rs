@@ -1,4 +1,4 @@
-//! Every call whose outcome a log leaves open is shown, and fails `--check --strict`.
+//! Every call whose outcome a log leaves open is shown. It fails `--check` if a later call may have repeated it.
 
 use serde_json::{Value, json};
 
@@ -32,7 +32,7 @@ fn query(sql: &str, result: &str) -> Vec<Value> {
 fn the_report_shows_the_call_and_the_next_write() {
     let log = chat(&[backup("db-1", TIMEOUT), call("list_hosts", &json!({}), "[]"), backup("db-2", DONE)]);
 
-    let report = stdout(&["import", "-", "--check"], log);
+    let report = stdout(&["import", "-"], log);
 
     assert_eq!(report.lines().next(), Some("1 call has an unknown outcome. Look it up at the service."));
     assert_contains(
@@ -42,7 +42,7 @@ fn the_report_shows_the_call_and_the_next_write() {
 }
 
 #[test]
-fn only_a_strict_check_fails_on_an_open_call() {
+fn only_a_strict_check_fails_on_an_open_call_that_nothing_follows() {
     let log = chat(&[backup("db-1", TIMEOUT)]);
 
     assert_eq!(retryscope(&["import", "-", "--check"], &log).status, 0);

@@ -15,10 +15,10 @@ mod output;
 
 pub(in crate::import) use self::output::{EXIT_TIMED_OUT, RunningCommand, ShellOutput};
 use super::{
-    ambiguous_network_or_http_error_in, classify_error, has_output_before_error, network_or_http_error_in,
-    outcome_of_error, outcome_of_unflagged_result, says_program_did_not_start,
+    ambiguous_network_or_http_error_in, has_output_before_error, network_or_http_error_in, outcome_of_error,
+    outcome_of_unflagged_result, says_call_did_not_run, says_program_did_not_start,
 };
-use crate::evidence::reader::{self, Reason};
+use crate::evidence::reader;
 use crate::import::shell::{OutputVisibility, Preconditions, ProgramKind};
 use crate::import::task::CallOutcome;
 
@@ -118,7 +118,7 @@ impl PlaceInCommand {
     fn outcome_after_error_in_line(&self, output: ShellOutput<'_>) -> CallOutcome {
         let printed = output.printed_text();
         // The agent's harness may refuse to run the line at all. There is then a message, but no exit code.
-        if output.exit_code.is_none() && classify_error(printed, None).reason == Reason::NotRunByHarness {
+        if output.exit_code.is_none() && says_call_did_not_run(printed) {
             return CallOutcome::DEFINITE_REJECTION;
         }
         // After a failure such as a timeout, the write may have had an effect, whichever command reported the failure.

@@ -16,10 +16,11 @@ use super::programs::{self, ProgramWrite};
 use super::syntax::{Command, Parser, StandardInput};
 use super::visibility::{OutputVisibility, PrintedFile};
 use super::wrappers::{self, InnerSource, WrappedCommand};
-use super::{SourceText, WriteList, code, scripts};
+use super::{SourceText, WriteList, code, purpose, scripts};
 use crate::evidence::words;
 use crate::import::failure::command::PlaceInCommand;
 use crate::import::limit::{Limit, SHELL_DEPTH_MAX};
+use crate::import::purpose::Purpose;
 
 /// Commands that are assumed not to fail, so that an error after them is still that of the command before.
 const INFALLIBLE: &str = "echo printf cat head tail tee true sleep date done fi esac";
@@ -124,6 +125,7 @@ impl Finder {
         }
         // A command such as `echo` is assumed neither to fail nor to write to another system.
         if words::list_contains(INFALLIBLE, program) {
+            self.note_purpose(purpose::of(&command));
             return;
         }
 
@@ -157,6 +159,7 @@ impl Finder {
                 self.search_code(&script, file, &scope.nested());
             }
         } else {
+            self.note_purpose(purpose::of(&command));
             // An unknown program may be a wrapper too, as in `retry curl ...`.
             match wrappers::known_program_in_arguments(&command) {
                 Ok(Some(inner)) => self.search_inner(inner, command.input, &scope.nested()),
@@ -164,6 +167,10 @@ impl Finder {
                 Err(limit) => _ = self.list.limits_reached.insert(limit),
             }
         }
+    }
+
+    fn note_purpose(&mut self, purpose: Purpose) {
+        self.list.purpose = self.list.purpose.max(purpose);
     }
 
     /// Checks that another command in `scope` is within the limits. If not, notes the limit and returns false.
@@ -189,14 +196,15 @@ impl Finder {
         match inner {
             InnerSource::Command(words) => self.search_command(Command { words, input, ..Command::default() }, scope),
             InnerSource::Line(line) => self.search_line(&line, input, scope),
-            InnerSource::StandardInput => {
-                let script = input.as_ref().and_then(StandardInput::text).unwrap_or_default();
-                self.search_line(script, None, scope);
-            }
+            InnerSource::StandardInput => match input.as_ref().and_then(StandardInput::text) {
+                Some(script) => self.search_line(script, None, scope),
+                None => self.note_purpose(Purpose::MayAct),
+            },
         }
     }
 
     fn search_code(&mut self, code: &str, interpreter: &str, scope: &Scope) {
+        self.note_purpose(Purpose::MayAct);
         if !self.try_spend_on(code) {
             return;
         }

@@ -159,15 +159,24 @@ impl HttpRequest {
         query::collect_sql(self.method.as_deref().unwrap_or("POST"), &self.body, statements);
     }
 
+    fn method(&self) -> &str {
+        self.method.as_deref().unwrap_or(if self.has_body { "POST" } else { "GET" })
+    }
+
+    pub(super) fn access(&self) -> Access {
+        query::request_access(self.method(), self.url(), &Value::Object(self.body.clone()))
+    }
+
     /// `None` if the request is safe to repeat.
     pub(super) fn into_write(self, program: &str) -> Option<ProgramWrite> {
-        let method = self.method.as_deref().unwrap_or(if self.has_body { "POST" } else { "GET" });
+        if !self.access().may_duplicate() {
+            return None;
+        }
+
+        let method = self.method().to_owned();
         let url = self.url().to_owned();
         let may_send_several = self.may_resend || self.has_several_urls();
         let body = Value::Object(self.body);
-        if !query::request_access(method, &url, &body).may_duplicate() {
-            return None;
-        }
 
         let mut compared = ComparedArguments { key: payload::find_key(&body), ..ComparedArguments::default() };
         for (name, value) in self.headers.iter().filter_map(|header| header.split_once(':')) {
@@ -190,7 +199,7 @@ impl HttpRequest {
         };
         Some(ProgramWrite {
             program_kind,
-            subcommand: method.to_owned(),
+            subcommand: method,
             tool_kind: ToolKind::Http,
             ..ProgramWrite::new(program, Access::MayWrite, compared)
         })

@@ -99,7 +99,7 @@ pub(super) fn write_of(command: &Command) -> Option<ProgramWrite> {
     if let Some(request) = http::HttpRequest::parse(program, arguments, input) {
         return request.into_write(program);
     }
-    if words::list_contains(DATABASE_CLIENTS, without_version(program)) || program == "redis-cli" {
+    if is_database_client(program) || program == "redis-cli" {
         return database_write(program, arguments, input.and_then(StandardInput::text));
     }
 
@@ -139,7 +139,7 @@ pub(super) fn collect_sql(command: &Command, statements: &mut SqlStatements) {
     if let Some(request) = http::HttpRequest::parse(program, arguments, command.input.as_ref()) {
         return request.collect_sql(statements);
     }
-    if !words::list_contains(DATABASE_CLIENTS, without_version(program)) {
+    if !is_database_client(program) {
         return;
     }
 
@@ -158,7 +158,7 @@ pub(super) fn collect_sql(command: &Command, statements: &mut SqlStatements) {
 }
 
 /// `mail ann < a.txt` and `mail ann < b.txt` are different writes.
-fn add_standard_input(compared: &mut ComparedArguments, input: Option<&StandardInput>) {
+pub(super) fn add_standard_input(compared: &mut ComparedArguments, input: Option<&StandardInput>) {
     match input {
         Some(StandardInput::Text(text)) => compared.add("input", (**text).into()),
         Some(StandardInput::File(path)) => compared.add("input file", base_name(path).into()),
@@ -235,7 +235,7 @@ fn database_write(program: &str, arguments: &[String], input: Option<&str>) -> O
 }
 
 /// The value in `--command=VALUE` or `-eVALUE`, or else the whole word.
-fn option_value(word: &str) -> &str {
+pub(super) fn option_value(word: &str) -> &str {
     let long = word.strip_prefix("--").and_then(|option| option.split_once('=')).map(|(_, value)| value);
     long.or_else(|| word.strip_prefix("-e")).or_else(|| word.strip_prefix("-c")).unwrap_or(word)
 }
@@ -246,7 +246,11 @@ pub(super) fn has_free_text_operands(program: &str) -> bool {
     words::list_contains(LOCAL_UTILITIES, program) || is_task_runner(program) || is_service_client(program)
 }
 
-fn is_service_client(program: &str) -> bool {
+pub(super) fn is_database_client(program: &str) -> bool {
+    words::list_contains(DATABASE_CLIENTS, without_version(program))
+}
+
+pub(super) fn is_service_client(program: &str) -> bool {
     SERVICE_CLIENTS.iter().any(|(clients, _)| words::list_contains(clients, program))
 }
 
@@ -264,7 +268,7 @@ pub(super) fn is_client(path: &str) -> bool {
 }
 
 fn is_http_or_database_client(program: &str) -> bool {
-    words::list_contains("curl wget", program) || words::list_contains(DATABASE_CLIENTS, without_version(program))
+    words::list_contains("curl wget", program) || is_database_client(program)
 }
 
 /// Whether some arguments of another command are themselves a command that certainly writes.

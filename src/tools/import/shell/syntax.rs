@@ -12,7 +12,7 @@
 
 mod command;
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::rc::Rc;
 
@@ -31,7 +31,7 @@ const PREFIXES: &str = "if then elif else while until do ! { } export local read
 /// Parses the lines of one tool call.
 #[derive(Debug)]
 pub(super) struct Parser {
-    variables: HashMap<String, String>,
+    variables: BTreeMap<String, String>,
     /// Limits the bytes that variables expand to, because each `A=$A$A` doubles a value.
     budget: ExpansionBudget,
     /// The size limits that stopped the parser from reading a line fully.
@@ -66,7 +66,16 @@ struct Group {
 impl Parser {
     /// `source` is the whole text that the tool runs.
     pub(super) fn with_budget_for(source: &str) -> Self {
-        Self { variables: HashMap::new(), budget: ExpansionBudget::for_source(source), limits_reached: BTreeSet::new() }
+        Self {
+            variables: BTreeMap::new(),
+            budget: ExpansionBudget::for_source(source),
+            limits_reached: BTreeSet::new(),
+        }
+    }
+
+    /// The variables that the parsed lines have set.
+    pub(super) fn variables(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.variables.iter().map(|(name, value)| (name.as_str(), value.as_str()))
     }
 
     /// The commands in the order in which they start. A substitution comes before the command that contains it.

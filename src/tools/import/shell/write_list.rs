@@ -14,6 +14,7 @@ use super::preconditions::Preconditions;
 use super::programs::ProgramWrite;
 use crate::import::failure::command::PlaceInCommand;
 use crate::import::limit::{Limit, WRITES_MAX};
+use crate::import::purpose::Purpose;
 use crate::import::repeated_sql::SqlStatements;
 use crate::import::tool_kind::ToolKind;
 
@@ -21,6 +22,7 @@ use crate::import::tool_kind::ToolKind;
 pub(in crate::import) struct WriteList {
     /// In the order in which they run.
     pub writes: Vec<CommandWrite>,
+    pub purpose: Purpose,
     /// The SQL that the commands send, even if it looks like a read.
     pub sql: SqlStatements,
     /// The part of the command line beyond these limits was not read, and may have further writes.
@@ -37,6 +39,7 @@ impl WriteList {
         target: &str,
         place_in_command: PlaceInCommand,
     ) {
+        self.purpose = Purpose::MayAct;
         let ProgramWrite { program, tool_kind, subcommand, access, .. } = write;
         let ComparedArguments { fields, key, key_name, credential_headers, .. } = write.compared_arguments;
         let url = fields.get("url").and_then(Value::as_str).and_then(|url| url.split('?').next());

@@ -21,6 +21,7 @@ use crate::import::access::{Access, has_server_prefix};
 use crate::import::failure::{self, GuardedEnding};
 use crate::import::limit::Limit;
 use crate::import::options::TrackedOptions;
+use crate::import::purpose::Purpose;
 use crate::import::query;
 use crate::import::repeated_sql::SqlStatements;
 use crate::import::task::{CallOutcome, LoggedKey, LoggedResponse, ResponseOrigin, SuppliedIds, excerpt};
@@ -67,6 +68,7 @@ pub(super) struct Request {
     pub host: Option<Fingerprint>,
     /// Whether it reads or writes.
     pub access: Access,
+    pub purpose: Purpose,
     /// False if it is [`Inclusion::Excluded`].
     pub is_selected: bool,
 
@@ -113,6 +115,7 @@ impl Request {
             operation,
             tool_kind,
             access: guessed_access,
+            purpose,
             payload,
             sql,
             is_shell_or_code,
@@ -148,6 +151,7 @@ impl Request {
             target,
             host: record.host().map(Fingerprint::of),
             access,
+            purpose,
             is_selected: inclusion != Inclusion::Excluded,
             arguments,
             key,
@@ -227,6 +231,7 @@ struct CallDetails {
     operation: String,
     tool_kind: ToolKind,
     access: Access,
+    purpose: Purpose,
     payload: Payload,
     sql: SqlStatements,
     is_shell_or_code: bool,
@@ -258,6 +263,7 @@ impl CallDetails {
             operation: first_use.tool_name,
             tool_kind: if record.attribute(&["mcp.method.name"]).is_some() { ToolKind::Mcp } else { first_use.kind },
             access: first_use.access,
+            purpose: first_use.purpose,
             payload: first_use.payload,
             sql,
             limits_reached,
@@ -287,6 +293,7 @@ impl CallDetails {
             sql,
             tool_kind: if protocol == Protocol::Http { ToolKind::Http } else { ToolKind::Other },
             access,
+            purpose: if access == Access::Read { Purpose::Read } else { Purpose::MayAct },
             payload,
             operation: operation.into(),
             is_shell_or_code: false,

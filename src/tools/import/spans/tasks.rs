@@ -30,7 +30,7 @@ use std::collections::HashMap;
 use self::deletions::Deletions;
 use self::levels::{Level, TopTaskId};
 use self::lookups::Reads;
-use self::open_calls::{CallSpans, WriteOrder};
+use self::open_calls::{ActionOrder, CallSpans, WriteOrder};
 use super::annotations::InheritedAnnotations;
 use super::calls::{CallNode, DeliveryRef};
 use super::request::Protocol;
@@ -47,6 +47,7 @@ pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOpti
     let builder = TaskBuilder {
         tree,
         write_order: WriteOrder::new(tree, &annotations, &nodes),
+        action_order: ActionOrder::new(tree, &annotations, &nodes),
         annotations,
         deletions: Deletions::new(tree),
         reads: Reads::new(tree),
@@ -121,6 +122,7 @@ struct TaskBuilder<'a> {
     deletions: Deletions<'a>,
     reads: Reads<'a>,
     write_order: WriteOrder,
+    action_order: ActionOrder,
     /// For each span, the nearest span around it in which a service handles a request or a message.
     enclosing_handlers: NearestSpans<'a>,
     options: &'a TrackedOptions,

@@ -85,12 +85,34 @@ pub(in crate::import) struct CallContext {
     pub trace_or_session_id: Option<Arc<str>>,
     /// A task with one call.
     pub next_write: Option<Task>,
+    /// The next call that was sent and [may act](crate::import::purpose). It need not be a recognised write.
+    pub next_action: Option<LogPosition>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::import) struct LogPosition {
+    pub file_index: usize,
+    pub line: usize,
+}
+
+impl LogPosition {
+    /// The position of a task's first call, if that call was sent.
+    pub(in crate::import) fn of_sent_call(task: &Task) -> Option<Self> {
+        let call = task.calls.first().filter(|call| call.was_sent())?;
+        Some(Self { file_index: task.file_index, line: call.line })
+    }
 }
 
 impl CallContext {
     /// The context of a call that has the file and trace of `task`.
     pub(in crate::import) fn new(task: &Task, next_write: Option<Task>) -> Self {
-        Self { file_index: task.file_index, trace_or_session_id: task.trace_or_session_id.clone(), next_write }
+        let next_action = next_write.as_ref().and_then(LogPosition::of_sent_call);
+        Self {
+            file_index: task.file_index,
+            trace_or_session_id: task.trace_or_session_id.clone(),
+            next_write,
+            next_action,
+        }
     }
 }
 
@@ -155,6 +177,11 @@ impl Call {
     /// Whether the guard did not send the call, and gave it the successful result of an earlier one.
     pub(in crate::import) fn is_guard_replay(&self) -> bool {
         self.response.as_ref().is_some_and(|response| response.origin == ResponseOrigin::GuardReplay)
+    }
+
+    /// False if it made no connection, or if the guard has withheld it or given it an earlier call's result.
+    pub(in crate::import) fn was_sent(&self) -> bool {
+        self.outcome() != Some(CallOutcome::NotSent) && !self.is_guard_replay()
     }
 
     /// Whether the guard answered the call in place of the tool.

@@ -8,6 +8,7 @@ use serde_json::{Map, Value};
 use super::{BODY_FIELDS, first_text, parse_named_arguments};
 use crate::evidence::words;
 use crate::import::access::{self, Access};
+use crate::import::purpose::Purpose;
 use crate::import::query;
 use crate::import::repeated_sql::SqlStatements;
 use crate::import::spans::sql::{self, Statement};
@@ -19,6 +20,11 @@ const LOCAL_TOOLS: &str = "write edit multiedit notebookedit todowrite task agen
     taskoutput taskstop taskcreate taskupdate tasklist enterplanmode exitplanmode applypatch applydiff updateplan \
     writestdin writefile editfile createfile createdirectory replace strreplace strreplaceeditor strreplacebasededittool writetodos \
     savememory reportintent attemptcompletion askuser askuserquestion askfollowupquestion";
+/// The built-in tools with which an agent only keeps notes, follows a command or turns to its user.
+const BOOKKEEPING_TOOLS: &str = "todowrite bashoutput killshell killbash taskoutput taskstop taskcreate taskupdate tasklist \
+    enterplanmode exitplanmode updateplan writetodos savememory reportintent attemptcompletion askuser askuserquestion \
+    askfollowupquestion";
+const WAITING_TOOLS: &str = "sleep wait browserwait";
 /// Tools of widely used MCP servers that only read, although their names have no verb that says so.
 const KNOWN_READS: &str = "gitstatus gitlog gitdiff gitdiffstaged gitdiffunstaged browsersnapshot takesnapshot \
     browserconsolemessages browsernetworkrequests browserwaitfor directorytree conversationshistory resolvelibraryid \
@@ -77,6 +83,17 @@ pub(super) fn classify_tool(tool: &str, input: &Map<String, Value>) -> (Access, 
         return classified;
     }
     (Access::of_name(base_name).unwrap_or(Access::MayWrite), kind)
+}
+
+/// The purpose of a tool that runs no command or code. `access` is the result of [`classify_tool`].
+pub(super) fn purpose(tool: &str, access: Access) -> Purpose {
+    let joined_name = words::split(access::base_name(tool)).concat();
+    match access {
+        Access::Read if words::list_contains(WAITING_TOOLS, &joined_name) => Purpose::Idle,
+        Access::Read => Purpose::Read,
+        Access::Idempotent if words::list_contains(BOOKKEEPING_TOOLS, &joined_name) => Purpose::Idle,
+        Access::Idempotent | Access::MayWrite | Access::Create => Purpose::MayAct,
+    }
 }
 
 /// Whether a tool's name or its request says that it writes. Other tools, such as `frobnicate`, are only assumed to.

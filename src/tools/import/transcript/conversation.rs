@@ -27,7 +27,7 @@ mod undos;
 mod unrecognised;
 mod writes;
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -42,11 +42,12 @@ use self::writes::Write;
 use super::orphans::OrphanResult;
 use super::{Entry, EntryOrigin, ToolResult};
 use crate::evidence::Fingerprint;
+use crate::import::failure;
 use crate::import::format::LogFormat;
 use crate::import::limit::Limit;
 use crate::import::memory::{self, CONVERSATION_WEIGHT, MemoryUsage};
 use crate::import::options::TrackedOptions;
-use crate::import::task::excerpt;
+use crate::import::task::{CallOutcome, excerpt};
 
 /// Entries are 10 steps apart. That leaves room for a call's inferred arrival at the service, between the call at 20
 /// and its result at 30. In a log without timestamps, a step counts as a nanosecond.
@@ -78,6 +79,8 @@ pub(super) struct Conversation {
     writes: Vec<Write>,
     reads: Vec<Read>,
     sql_reads: SqlReads,
+    /// The line of each call that [may act](crate::import::purpose), unless its result shows that it was not sent.
+    acting_call_lines: BTreeMap<ToolCallIndex, usize>,
     /// The agent's last message in each turn, if no write followed it.
     last_messages: HashMap<usize, Box<str>>,
 
@@ -87,7 +90,7 @@ pub(super) struct Conversation {
     // For pairing results with calls.
     /// Every call id so far, with the calls that still wait for a result under that id. The list is empty once they
     /// have all ended. The last call in a list gets the next result.
-    waiting_calls_by_id: HashMap<String, Vec<WaitingCall>>,
+    waiting_calls_by_id: HashMap<String, Vec<(ToolCallIndex, WaitingCall)>>,
     /// Where in each of those lists the calls of the current [batch](Self::end_batch) start.
     batch_start_by_id: HashMap<String, usize>,
     latest_call_id: String,
@@ -183,8 +186,8 @@ impl Conversation {
 
         let id = if result.is_for_latest_call { &self.latest_call_id } else { &result.id };
         // If the call has already ended, this result is a repeated log entry, and is ignored.
-        let Some(call) = self.waiting_calls_by_id.get_mut(id).and_then(Vec::pop) else { return };
-        match call {
+        let Some((tool_call, call)) = self.waiting_calls_by_id.get_mut(id).and_then(Vec::pop) else { return };
+        match call.clone() {
             WaitingCall::Writes(writes) => {
                 self.background.remember_if_still_running(Some(&writes), result);
                 self.end_writes(writes, result, origin);
@@ -202,6 +205,24 @@ impl Conversation {
                 }
             }
             WaitingCall::NoChange => {}
+        }
+
+        if self.acting_call_lines.contains_key(&tool_call) && !self.was_sent(call, result) {
+            self.acting_call_lines.remove(&tool_call);
+        }
+    }
+
+    /// False if the user, the harness or the guard has stopped a call, or if it made no connection.
+    fn was_sent(&self, call: WaitingCall, result: &ToolResult) -> bool {
+        let is_harness_error = result.is_error && result.exit_code.is_none();
+        if result.was_denied_by_user || (is_harness_error && failure::says_call_did_not_run(&result.text)) {
+            return false;
+        }
+        match call {
+            WaitingCall::Writes(writes) => self.writes[writes].iter().any(|write| write.call.was_sent()),
+            WaitingCall::OtherChange | WaitingCall::NoChange => result.outcome() != CallOutcome::NotSent,
+            // An unrecognised command may have done anything before it failed.
+            WaitingCall::Read(_) | WaitingCall::Poll(_) => true,
         }
     }
 

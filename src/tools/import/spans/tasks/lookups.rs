@@ -10,6 +10,7 @@
 use std::collections::HashMap;
 
 use crate::import::access::Access;
+use crate::import::purpose::Purpose;
 use crate::import::spans::annotations::InheritedAnnotations;
 use crate::import::spans::calls::CallNode;
 use crate::import::spans::request::{Protocol, Request};
@@ -32,7 +33,8 @@ impl<'a> Reads<'a> {
         let enclosing_reads = tree.nearest_by_span(|index| read_request(&tree.spans[index]).is_some());
         let mut by_trace: HashMap<&str, Vec<SpanIndex>> = HashMap::new();
         for (index, span) in tree.spans.iter().enumerate() {
-            if read_request(span).is_some() && enclosing_reads.above(index).is_none() {
+            let may_be_lookup = read_request(span).is_some_and(|request| request.purpose != Purpose::Idle);
+            if may_be_lookup && enclosing_reads.above(index).is_none() {
                 by_trace.entry(&span.trace_id).or_default().push(index);
             }
         }

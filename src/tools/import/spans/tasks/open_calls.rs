@@ -10,13 +10,16 @@ use super::TaskBuilder;
 use crate::evidence::Fingerprint;
 use crate::evidence::arguments::Arguments;
 use crate::import::access::Access;
+use crate::import::failure;
 use crate::import::open_call::{OpenCallKind, OpenCallList, UnsettledCall, unseen_effect, unsettled_calls};
+use crate::import::purpose::Purpose;
 use crate::import::repeated_sql::SqlHistory;
 use crate::import::spans::annotations::InheritedAnnotations;
 use crate::import::spans::calls::CallNode;
 use crate::import::spans::request::Protocol;
+use crate::import::spans::span::Activity;
 use crate::import::spans::tree::{SpanIndex, SpanTree};
-use crate::import::task::{CallContext, CallOutcome, Task};
+use crate::import::task::{CallContext, CallOutcome, LogPosition, Task};
 
 /// A call's own span, and its outermost wrapper, which decides its trace.
 #[derive(Clone, Copy)]
@@ -97,16 +100,88 @@ impl OrderedWrite {
     }
 }
 
+/// The calls that were sent and [may act](Purpose::MayAct), each with its scope. They are sorted like a [`WriteOrder`].
+pub(super) struct ActionOrder(Vec<(Fingerprint, SpanIndex)>);
+
+impl ActionOrder {
+    pub(super) fn new(tree: &SpanTree, annotations: &InheritedAnnotations<'_>, nodes: &[CallNode]) -> Self {
+        let may_act = |span: SpanIndex| tree.spans[span].request().is_some_and(|it| it.purpose == Purpose::MayAct);
+        let writes = nodes.iter().filter(|node| {
+            let may_write = node.access != Access::Read && (may_act(node.span) || may_act(node.outermost_span));
+            may_write || node.call.effect_count() > 0
+        });
+        let calls = writes.map(CallSpans::of).chain(other_actions(tree, nodes));
+        let sent = calls.filter(|call| was_sent(tree, call.own));
+        let mut actions: Vec<_> = sent.map(|call| (call.scope(tree, annotations), call.own)).collect();
+        actions.sort_unstable();
+        Self(actions)
+    }
+}
+
+/// The calls that may act, but are not checked for duplicates, such as `python run.py` or one that `--match` excludes.
+fn other_actions<'a>(tree: &'a SpanTree, nodes: &[CallNode]) -> impl Iterator<Item = CallSpans> + use<'a> {
+    let checked: HashSet<SpanIndex> =
+        nodes.iter().filter(|node| node.access != Access::Read).map(|node| node.span).collect();
+    let mut around_checked = HashSet::new();
+    for &span in &checked {
+        let mut inner = span;
+        while let Some(parent) = tree.parent(inner)
+            && around_checked.insert(parent)
+        {
+            inner = parent;
+        }
+    }
+
+    let enclosing = tree
+        .nearest_by_span(|index| matches!(tree.spans[index].activity, Activity::Client(_) | Activity::ModelRequest));
+    let is_other_action = move |&index: &SpanIndex| {
+        let span = &tree.spans[index];
+        let Activity::Client(request) = &span.activity else { return false };
+        // A tool's own HTTP request is no further call, and neither is that of a request to a model.
+        let is_part_of_other_call = enclosing.above(index).is_some_and(|outer| match tree.spans[outer].activity {
+            Activity::ModelRequest => !span.is_tool(),
+            _ => checked.contains(&outer) || !around_checked.contains(&outer),
+        });
+        let is_checked = checked.contains(&index) || around_checked.contains(&index);
+        request.purpose == Purpose::MayAct && !is_checked && !is_part_of_other_call
+    };
+    (0..tree.spans.len()).filter(is_other_action).map(|index| CallSpans { own: index, outermost: index })
+}
+
+fn was_sent(tree: &SpanTree, index: SpanIndex) -> bool {
+    let span = &tree.spans[index];
+    let Some(request) = span.request() else { return false };
+    let was_stopped_by_harness = span.is_tool()
+        && request.outcome == Some(CallOutcome::DEFINITE_REJECTION)
+        && request.result_excerpt.as_deref().is_some_and(failure::says_call_did_not_run);
+    // An unrecognised command may have done anything before it failed.
+    let is_unrecognised = request.access == Access::Read && request.is_shell_or_code;
+    !was_stopped_by_harness && (is_unrecognised || CallNode::new(index, span, request).call.was_sent())
+}
+
 impl TaskBuilder<'_> {
     /// `spans` has one item for each call of the task.
     pub(super) fn add_contexts(&self, task: &mut Task, spans: &[CallSpans]) {
-        let unseen = unseen_effect(task).map(|index| (index, self.write_of_other_task_after(spans[index], spans)));
+        let unseen_index = unseen_effect(task);
+        let unseen = unseen_index.map(|index| (index, self.write_of_other_task_after(spans[index], spans)));
         let unsettled = unsettled_calls(task).into_iter().map(|index| (index, self.write_after(spans[index])));
         for (index, next_write) in unseen.into_iter().chain(unsettled) {
             if let Some(alone) = spans[index].to_task(self.tree) {
-                task.calls[index].context = Some(Box::new(CallContext::new(&alone, next_write)));
+                let mut context = CallContext::new(&alone, next_write);
+                // The next write after an unseen effect may be in another trace.
+                let next_write_in_other_trace = if unseen_index == Some(index) { context.next_action } else { None };
+                context.next_action = self.action_after(spans[index]).or(next_write_in_other_trace);
+                task.calls[index].context = Some(Box::new(context));
             }
         }
+    }
+
+    fn action_after(&self, call: CallSpans) -> Option<LogPosition> {
+        let scope = call.scope(self.tree, &self.annotations);
+        let actions = &self.action_order.0;
+        let &(next_scope, next) = actions.get(actions.partition_point(|action| *action <= (scope, call.own)))?;
+        let span = &self.tree.spans[next];
+        (next_scope == scope).then_some(LogPosition { file_index: span.file_index, line: span.line })
     }
 
     fn write_after(&self, call: CallSpans) -> Option<Task> {
@@ -149,6 +224,7 @@ impl TaskBuilder<'_> {
                     kind: OpenCallKind::RepeatedSql,
                     task,
                     next_write: self.write_after(spans),
+                    next_action: self.action_after(spans),
                 });
             }
         }

@@ -15,6 +15,7 @@ use crate::evidence::{Fingerprint, spelling, words};
 use crate::import::access::{self, Access};
 use crate::import::format::LogFormat;
 use crate::import::options::TrackedOptions;
+use crate::import::purpose::Purpose;
 use crate::import::tool::{ToolUse, ToolUses, parse_named_arguments};
 use crate::import::transcript::{EntryOrigin, LoggedAs, ToolCall};
 
@@ -68,9 +69,10 @@ impl Conversation {
             self.supersede_guesses_of_running_script(writes.clone());
         }
 
+        let tool_call = self.tool_call_count() - 1;
         let calls_with_id = self.waiting_calls_by_id.entry(id.clone()).or_default();
         self.batch_start_by_id.entry(id).or_insert(calls_with_id.len());
-        calls_with_id.push(waiting);
+        calls_with_id.push((tool_call, waiting));
     }
 
     /// Ends a *batch*: the calls that the model requested together, before it saw any of their results.
@@ -110,6 +112,9 @@ impl Conversation {
         // item, so the first item shows whether the call writes.
         let first_use = &uses[0];
         self.remember_if_unrecognised_command(first_use);
+        if first_use.purpose == Purpose::MayAct {
+            self.acting_call_lines.insert(self.tool_call_count() - 1, origin.line);
+        }
 
         let is_checked_for_duplicates = match match_result {
             MatchResult::NoMatchOption => first_use.access.may_duplicate(),
@@ -163,7 +168,7 @@ impl Conversation {
     }
 
     fn guesses_of_running_script(&self) -> Option<WriteRange> {
-        let latest_request = self.waiting_calls_by_id.get(&self.seen_calls.latest_request_id)?.last()?;
+        let (_, latest_request) = self.waiting_calls_by_id.get(&self.seen_calls.latest_request_id)?.last()?;
         // A script is running if the model's latest request either started it (`Writes`), or asks for more of its
         // output (`Poll`).
         let (WaitingCall::Writes(writes) | WaitingCall::Poll(writes)) = latest_request else { return None };

@@ -8,6 +8,7 @@
 
 use super::{Conversation, Write};
 use crate::evidence::Fingerprint;
+use crate::import::purpose::Purpose;
 use crate::import::task::{CallOutcome, Found, Lookup};
 use crate::import::tool::ToolUse;
 use crate::import::transcript::{EntryOrigin, ToolResult};
@@ -20,6 +21,8 @@ const LOOKUPS_MAX: usize = 100;
 pub(super) struct Read {
     /// The read as the report shows it. `lookup.at` is a [step](super).
     pub lookup: Lookup,
+    /// False for a call such as `sleep 3`.
+    may_be_lookup: bool,
     /// A hash of the command, if the read is an unrecognised command.
     unrecognised_command: Option<Fingerprint>,
     /// A hash of the prefix that the tools of one MCP server share, such as `browser` in `browser_click`.
@@ -43,7 +46,6 @@ impl Conversation {
             }
         }
 
-        // Any read may be a lookup that checks on an earlier write.
         let lookup = Lookup {
             at: self.current_step,
             operation: tool.tool_name.as_str().into(),
@@ -51,7 +53,8 @@ impl Conversation {
             found: Found::Unknown,
         };
         let server = Fingerprint::of(access::server_name(name_with_server));
-        self.reads.push(Read { lookup, unrecognised_command, server, start_timestamp: origin.time_ns });
+        let may_be_lookup = tool.purpose != Purpose::Idle;
+        self.reads.push(Read { lookup, may_be_lookup, unrecognised_command, server, start_timestamp: origin.time_ns });
         self.reads.len() - 1
     }
 
@@ -83,17 +86,14 @@ impl Conversation {
         // A write's `sent_at` and `ended_at` are steps, like `lookup.at`.
         let first_end = first.call.ended_at().unwrap_or(first.call.sent_at);
         let start = self.reads.partition_point(|read| read.lookup.at < first_end);
-        self.reads[start..].iter().take(LOOKUPS_MAX).take_while(|read| read.lookup.at < last.call.sent_at).collect()
+        let between =
+            self.reads[start..].iter().take(LOOKUPS_MAX).take_while(|read| read.lookup.at < last.call.sent_at);
+        between.filter(|read| read.may_be_lookup).collect()
     }
 }
 
 /// A hash of the shell line or code that a read runs. `None` if it runs none, or if the user has declared what it does,
 /// as with `--read-tool`.
 fn unrecognised_command(tool: &ToolUse) -> Option<Fingerprint> {
-    if !tool.is_shell_or_code() || tool.is_declared_read_or_write {
-        return None;
-    }
-    let arguments = tool.payload.arguments.as_ref()?;
-    // The `stable` hash ignores fields that change by themselves, such as a timestamp.
-    arguments.fingerprints.map(|hashes| hashes.stable)
+    if tool.is_declared_read_or_write { None } else { tool.command_hash }
 }

@@ -23,7 +23,7 @@ use crate::import::finding::FindingKind;
 use crate::import::guard_notes::{self, ToolCall};
 use crate::import::limit::{Limit, LimitHit};
 use crate::import::open_call::{OpenCallKind, UnsettledCall};
-use crate::import::task::{CallContext, CallOutcome, Task, split_into_tasks};
+use crate::import::task::{CallContext, CallOutcome, LogPosition, Task, split_into_tasks};
 use crate::import::transcript::copies::{CallOwners, ConversationId};
 
 impl Conversation {
@@ -50,6 +50,7 @@ impl Conversation {
                     kind: OpenCallKind::RepeatedSql,
                     task: Task { file_index, trace_or_session_id: self.shown_name(), ..read.task.clone() },
                     next_write: self.write_after(read.tool_call_index, &writes, file_index),
+                    next_action: self.action_after(read.tool_call_index, file_index),
                 });
             }
         }
@@ -85,7 +86,9 @@ impl Conversation {
         for index in 0..writes.len() {
             if writes[index].call.is_ambiguous() {
                 let next_write = self.write_after(writes[index].tool_call_index, writes, file_index);
-                let context = CallContext { file_index, trace_or_session_id: self.shown_name(), next_write };
+                let next_action = self.action_after(writes[index].tool_call_index, file_index);
+                let context =
+                    CallContext { file_index, trace_or_session_id: self.shown_name(), next_write, next_action };
                 writes[index].call.context = Some(Box::new(context));
             }
         }
@@ -94,6 +97,11 @@ impl Conversation {
     fn write_after(&self, tool_call: ToolCallIndex, writes: &[Write], file_index: usize) -> Option<Task> {
         let next = writes.get(writes.partition_point(|write| write.tool_call_index <= tool_call))?;
         Some(self.task_of_one_write(next, file_index))
+    }
+
+    fn action_after(&self, tool_call: ToolCallIndex, file_index: usize) -> Option<LogPosition> {
+        let (_, &line) = self.acting_call_lines.range(tool_call + 1..).next()?;
+        Some(LogPosition { file_index, line })
     }
 
     fn task_of_one_write(&self, write: &Write, file_index: usize) -> Task {
