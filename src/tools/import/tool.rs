@@ -97,10 +97,9 @@ impl ToolUses {
         // A prefix may hide a write, so only `--write-tool` looks behind one.
         let has_write_tools = !options.given.write_tools.is_empty();
         let after_prefix = if has_write_tools { source.as_ref().and_then(SourceText::without_prefix) } else { None };
-        let declared = match after_prefix.and_then(|command| options.declared_access(&[&command])) {
-            Some(Access::Create) => Some(Access::Create),
-            _ => options.declared_access(&match_candidates),
-        };
+        let declared_after_prefix = after_prefix.and_then(|command| options.declared_access(&[&command]));
+        let declared =
+            options.declared_access(&match_candidates).max(declared_after_prefix.filter(|it| it.may_duplicate()));
         let is_declared_read = declared == Some(Access::Read);
 
         // Arguments that were too large to parse may hide a write, unless the user says that the tool only reads.

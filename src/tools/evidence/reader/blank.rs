@@ -135,9 +135,11 @@ fn of_text(text: &str, place: Place) -> Findings {
 
 fn of_message(text: &str, place: Place) -> Findings {
     let is_in_error = matches!(place.section, Section::Error | Section::ErrorList);
-    let by_words = match opening(&lines::truncate_middle(text.lines().next().unwrap_or_default())) {
+    let first_line = lines::truncate_middle(text.lines().next().unwrap_or_default());
+    let by_words = match opening(&first_line) {
         _ if place.section == Section::Bookkeeping => Evidence::Nothing,
         _ if cause::is_in_message(text) || (place.is_code && cause::is_in_code(text)) => Evidence::Cause,
+        Opening::Error if !is_in_error && cause::only_confirms(&first_line) => Evidence::Data,
         Opening::Error => Evidence::Failure,
         Opening::Neutral if is_in_error => Evidence::Failure,
         // Some services put "ok" into the error of a success.

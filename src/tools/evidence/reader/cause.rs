@@ -13,8 +13,8 @@ use hyper::StatusCode;
 use super::json::find_phrases;
 use super::lines::{QuotesToRemove, mask_identifiers, mask_quotations, outside_stack_frames, truncate_middle};
 use super::phrases::PhraseList::{
-    Break, Channel, Confirmation, ErrorOpening, FailedState, LateFailure, MainRequestVerb, Negation, NoCause, OwnInput,
-    Refusal, SpecificCause, StatedCause, Status, Vague,
+    Break, Channel, Confirmation, ErrorOpening, FailedState, FailedTo, LateFailure, MainRequestVerb, Negation, NoCause,
+    OwnInput, Refusal, SpecificCause, StatedCause, Status, Vague,
 };
 use super::{Reason, explicit_failure};
 
@@ -38,6 +38,14 @@ fn is_in_statement(text: &str) -> bool {
     let is_stated = phrases.has(Status) || (phrases.has(StatedCause) && !phrases.has(LateFailure));
     let is_ambiguous = explicit_failure::find(&phrases).is_some_and(Reason::is_ambiguous);
     (is_stated || is_specific(text)) && !phrases.has(NoCause) && !is_ambiguous
+}
+
+/// Whether a line that starts like an error reports finished work instead, as "Error page updated" does.
+pub(super) fn only_confirms(line: &str) -> bool {
+    let phrases = find_phrases(line);
+    let has_one_error_word = phrases.word_ranges(ErrorOpening).eq(std::iter::once(0..1));
+    let has_doubt = [Negation, Vague, NoCause, FailedTo].into_iter().any(|list| phrases.has(list));
+    has_one_error_word && phrases.has_both_in_one_clause(ErrorOpening, Confirmation) && !has_doubt
 }
 
 /// Reads a code or a status. Unlike a message, it needs only one word, such as `E17` or `ok`.

@@ -32,6 +32,8 @@ fn a_reported_error_that_names_no_cause_is_vague() {
         "Failed to book the room: undefined",
         "Could not send the order to https://shop.test/orders",
         "Error calling tool 'pay': 'ada'",
+        "Error in saved search: Function failed",
+        "Failed to get the order created",
         "Cannot reach the bank",
         "Cannot process your payment",
         "Error: Shop server: Function failed",
@@ -104,6 +106,8 @@ fn a_success_that_resembles_an_error_gains_no_doubt() {
         r#"[{"id": 1, "status": "failed"}]"#,
         r#"{"exit_code": 0, "stderr": "Error"}"#,
         "id,status,error",
+        "Error page updated",
+        "Failure notification sent",
     ] {
         assert_not_doubted(text, Unflagged);
     }
