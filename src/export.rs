@@ -39,7 +39,7 @@ pub mod table;
 
 pub(crate) use drawing::live;
 use retryscope_core::model::Scenario;
-use retryscope_core::model::text::width;
+use retryscope_core::model::text::{is_hidden, width};
 
 /// A file name without extension, such as `retryscope-naive-retry-lost-ack`. It has only letters, digits and hyphens.
 pub fn file_stem(scenario: &Scenario) -> String {
@@ -49,7 +49,7 @@ pub fn file_stem(scenario: &Scenario) -> String {
         "" => format!("{} {}", scenario.strategy.name, scenario.fault.name),
         name => name.to_owned(),
     };
-    let name = without_escapes(&name);
+    let name = without_escapes(&name).replace(is_hidden, "");
 
     let mut stem = String::from("retryscope");
     let words = name.split(separates_words).filter(|word| !word.is_empty());
@@ -68,7 +68,7 @@ fn separates_words(character: char) -> bool {
     !character.is_alphanumeric() && width(character.encode_utf8(&mut [0; 4])) > 0
 }
 
-/// Drops the escapes with which `Text` replaces invisible characters, such as `\u{200d}`.
+/// Drops the escapes with which `Text` replaces invisible characters, such as `\u{200b}`.
 fn without_escapes(name: &str) -> String {
     let mut parts = name.split("\\u{");
     let mut visible = parts.next().unwrap_or_default().to_owned();
@@ -94,6 +94,7 @@ mod tests {
             ("../../etc/passwd", "retryscope-etc-passwd"),
             ("東京: Bäckerei Mu\u{308}ller", "retryscope-東京-bäckerei-mu\u{308}ller"),
             ("a\u{200d}b late", "retryscope-ab-late"),
+            ("a\u{200b}b late", "retryscope-ab-late"),
         ] {
             assert_eq!(file_stem(&Scenario { name: Text::new(name), ..scenario.clone() }), stem);
         }

@@ -69,6 +69,10 @@ pub mod fault {
     pub use crate::model::fault::presets::summary_descriptions;
 }
 
+pub mod joiner {
+    pub use crate::model::joiner::escape_joiners;
+}
+
 pub mod json {
     pub use crate::model::json::error::with_schema_hints;
 }

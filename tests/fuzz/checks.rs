@@ -82,7 +82,9 @@ fn json_document(input: &[u8]) {
     let line_count = text.split('\n').count();
     for error in value.err().into_iter().chain(Scenario::from_json(&text).err()).flatten() {
         assert!(error.at.is_some_and(|(line, _)| (1..=line_count).contains(&line)), "no valid position: {error:?}");
-        assert!(!error.to_string().contains(is_hidden), "not safe to print: {error:?}");
+        // A joiner cannot disturb a terminal, and is kept within a word.
+        let message = error.to_string().replace(['\u{200c}', '\u{200d}'], "");
+        assert!(!message.contains(is_hidden), "not safe to print: {error:?}");
     }
 }
 

@@ -5,6 +5,7 @@
 
 use std::path::Path;
 
+use retryscope_core::internal::joiner::escape_joiners;
 use retryscope_core::model::key::fingerprint;
 use retryscope_screen::internal::lesson::state::{
     LessonEdit, LessonState, QuestionBeats, QuestionIdentity, question_wordings,
@@ -71,7 +72,7 @@ impl LessonOutline {
             question_beats: QuestionBeats::of(lesson),
             identity: Some(LessonIdentity {
                 path_hash: file.map_or_else(|| Some(BUILT_IN.to_owned()), path_hash),
-                title_hash: fingerprint(lesson.lesson.title.as_bytes()),
+                title_hash: fingerprint(escape_joiners(&lesson.lesson.title).as_bytes()),
                 questions: QuestionIdentity::all_of(lesson),
             }),
         }

@@ -25,12 +25,26 @@ fn hidden_characters_are_escaped() {
         ("\u{2028}\u{2029}", r"\u{2028}\u{2029}"),
         ("\u{e000}\u{fdd0}\u{ffff}\u{10fffe}", r"\u{e000}\u{fdd0}\u{ffff}\u{10fffe}"),
         ("❤\u{fe0f} ☕\u{fe0f} 👩🏽\u{200d}🍳 1\u{fe0f}\u{20e3}", "❤ ☕ 👩🏽🍳 1\u{20e3}"),
-        ("1\u{fe0f} a\u{200d}b", r"1\u{fe0f} a\u{200d}b"),
+        ("1\u{fe0f} 1\u{200d}2", r"1\u{fe0f} 1\u{200d}2"),
+        ("\u{200c}a\u{200c} b\u{200d}", r"\u{200c}a\u{200c} b\u{200d}"),
+        ("a\u{200c}\u{200c}b a\u{200c}\u{3164}", r"a\u{200c}\u{200c}b a\u{200c}\u{3164}"),
+        ("a\u{200b}\u{200c}b a\u{200d}\u{301}", "a\\u{200b}\\u{200c}b a\\u{200d}\u{301}"),
         ("e\u{301}", "e\u{301}"),
         ("\u{301}e", r"\u{301}e"),
     ] {
         assert_eq!(Text::new(raw).as_str(), safe);
         assert_eq!(Text::new(safe).as_str(), safe, "safe text stays as it is");
+    }
+}
+
+#[test]
+fn a_joiner_between_two_letters_is_text() {
+    let persian = "علی\u{200c}رضا";
+    // These have a combining mark before or after the joiner.
+    let [sinhala, bengali] = ["ශ්\u{200d}රී", "র\u{200d}্যাব"];
+
+    for word in [persian, sinhala, bengali, "Auf\u{200c}lage"] {
+        assert_eq!(Text::new(word).as_str(), word);
     }
 }
 
@@ -53,6 +67,7 @@ fn text_is_cut_to_columns_between_graphemes() {
         ("東京都", 5, "…", "東京…"),
         ("東京都", 4, "…", "東…"),
         ("e\u{301}e\u{301}e\u{301}", 2, "…", "e\u{301}…"),
+        ("ab\u{200c}cd", 3, "…", "ab…"),
         ("", 0, "…", ""),
     ] {
         assert_eq!(fit(text, columns, ellipsis), fitted, "{text} in {columns}");
@@ -92,7 +107,9 @@ fn any_text() -> impl Strategy<Value = String> {
     let trouble = prop_oneof![
         Just('\u{1b}'),
         Just('\u{202e}'),
+        Just('\u{200c}'),
         Just('\u{200d}'),
+        Just('\u{20e3}'),
         Just('\u{fe0f}'),
         Just('\u{300}'),
         Just('\u{e0061}'),
@@ -109,9 +126,13 @@ fn any_text() -> impl Strategy<Value = String> {
 
 proptest! {
     #[test]
-    fn sanitised_text_has_no_hidden_characters(raw in any_text()) {
+    fn sanitised_text_hides_only_a_joiner_between_letters(raw in any_text()) {
         let text = Text::new(&raw);
-        prop_assert!(!text.contains(is_hidden));
+        let unmarked: Vec<char> = text.chars().filter(|c| is_hidden(*c) || c.width() != Some(0)).collect();
+        for (index, hidden) in unmarked.iter().enumerate().filter(|(_, c)| is_hidden(**c)) {
+            prop_assert!(['\u{200c}', '\u{200d}'].contains(hidden), "{hidden:?}");
+            prop_assert!(unmarked[index - 1].is_alphabetic() && unmarked[index + 1].is_alphabetic());
+        }
         prop_assert_eq!(&Text::new(&text), &text);
         let mut marks = 0;
         for c in text.chars() {

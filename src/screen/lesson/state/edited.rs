@@ -139,11 +139,6 @@ impl LessonState {
     }
 }
 
-fn wording_of(question: &ResolvedQuestion) -> QuestionWording<'_> {
+pub(super) fn wording_of(question: &ResolvedQuestion) -> QuestionWording<'_> {
     (question.ask.as_str(), question.options.iter().map(|option| option.text.as_str()).collect())
-}
-
-/// The words of each question and of its options, which identify a saved workshop.
-pub fn question_wordings(lesson: &LessonState) -> Vec<QuestionWording<'_>> {
-    lesson.questions_with_polls().map(|(_, question, _)| wording_of(question)).collect()
 }

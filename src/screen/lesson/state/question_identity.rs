@@ -12,11 +12,13 @@
 //! | "How many?" under `lost-ack` and under `redelivery` | The same two, swapped | Each by its run |
 //! | "How many?" twice under `lost-ack` | One of them | No, because it could be either |
 
+use retryscope_core::internal::joiner::escape_joiners;
 use retryscope_core::model::key::fingerprint;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::LessonState;
+use super::edited::wording_of;
 
 /// Each field is a hash, because a workshop saves it with every vote, and a run can be large.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,7 +34,6 @@ pub struct QuestionIdentity {
 impl QuestionIdentity {
     /// The identity of each question of `lesson`, in order.
     pub fn all_of(lesson: &LessonState) -> Vec<Self> {
-        let hash = |value: Value| fingerprint(value.to_string().as_bytes());
         let mut identities = Vec::new();
         for (index, beat) in lesson.lesson.beats.iter().enumerate() {
             let Some(question) = &beat.question else { continue };
@@ -117,7 +118,35 @@ impl QuestionIdentity {
 
 /// A hash of a question's words and those of its options.
 pub fn wording_hash(ask: &str, options: &[impl Serialize]) -> String {
-    fingerprint(json!([ask, options]).to_string().as_bytes())
+    hash(json!([ask, options]))
+}
+
+/// The words of each question and of its options, which identify a saved workshop.
+pub fn question_wordings(lesson: &LessonState) -> Value {
+    let wordings = lesson.questions_with_polls().map(|(_, question, _)| json!(wording_of(question)));
+    with_escaped_joiners(wordings.collect())
+}
+
+fn hash(value: Value) -> String {
+    fingerprint(with_escaped_joiners(value).to_string().as_bytes())
+}
+
+/// Applies [`escape_joiners`] to every string that is a `Text`.
+fn with_escaped_joiners(value: Value) -> Value {
+    /// The fields of a run that hold a tool's arguments or their names, which are never sanitised.
+    const RAW_FIELDS: [&str; 5] = ["args", "ledger", "first", "retry", "material"];
+
+    match value {
+        Value::String(text) => escape_joiners(&text).into(),
+        Value::Array(items) => items.into_iter().map(with_escaped_joiners).collect(),
+        Value::Object(mut fields) => {
+            for (_, field) in fields.iter_mut().filter(|(name, _)| !RAW_FIELDS.contains(&name.as_str())) {
+                *field = with_escaped_joiners(field.take());
+            }
+            fields.into()
+        }
+        other => other,
+    }
 }
 
 /// The new index, if exactly one question fits in each version of the lesson.

@@ -15,6 +15,7 @@ use std::sync::Arc;
 use grading::{GradeCache, Grading};
 use retryscope_core::challenge::{Challenge, Grade};
 use retryscope_core::internal::challenge::{ChallengeSpec, HEADINGS};
+use retryscope_core::internal::joiner::escape_joiners;
 use retryscope_core::model::Task;
 use retryscope_core::search::safety::Failure;
 
@@ -228,7 +229,7 @@ impl Challenges {
 fn progress_key(challenge: &Challenge, is_from_user_files: bool) -> String {
     let name = challenge.name.as_str();
     if is_from_user_files {
-        return format!("own: {name}");
+        return format!("own: {}", escape_joiners(name));
     }
     PROGRESS_KEYS.iter().find(|(title, _)| *title == name).map_or(name, |(_, key)| key).to_owned()
 }

@@ -250,6 +250,33 @@ fn a_workshop_of_c728acd9_recognises_a_run_with_a_pinned_key_and_circumstances()
     assert_eq!(resaved["state"]["votes"], saved["state"]["votes"]);
 }
 
+/// That release hashed a lesson's texts with their joiners escaped, and the arguments of its runs as they are.
+#[test]
+fn a_persian_workshop_of_c728acd9_keeps_its_votes_and_shows_its_joiners() {
+    let (mut host, mut phone) = upgraded("persian", "c728acd9-persian");
+    fs::write(host.home.join("lesson.json"), fixture("persian-lesson")).unwrap();
+    let saved: Value = serde_json::from_str(&fixture("c728acd9-persian")).unwrap();
+
+    host.start_again();
+    host.wait_for("has resumed. It was at page 6 of the lesson, and 3 had joined.");
+    let asked = state(&mut phone);
+    // The lock is a change, so the program saves the workshop again.
+    host.press(&format!("{FORWARD}{CTRL_L}"));
+    host.wait_for("6/8");
+    interrupt(&mut host);
+
+    assert_eq!(asked["options"], json!(["ශ්\u{200d}රී", "انجام\u{200c}شده"]));
+    assert_eq!(asked["mine"], 1);
+    let name = format!("{}-{}.json", host.address.port(), saved["lesson"]["id"].as_str().unwrap());
+    let resaved = fs::read_to_string(host.home.join("retryscope/rooms").join(name)).unwrap();
+    let resaved: Value = serde_json::from_str(&resaved).unwrap();
+    assert_eq!(resaved["state"]["host"]["lesson"]["isLocked"], true);
+    assert_eq!(resaved["state"]["votes"], saved["state"]["votes"]);
+    for hashes in ["titleHash", "questions"] {
+        assert_eq!(resaved["lesson"]["identity"][hashes], saved["lesson"]["identity"][hashes]);
+    }
+}
+
 #[test]
 fn moved_pages_never_lead_past_a_hidden_answer() {
     let mut host = Host::new("hidden");
