@@ -31,6 +31,7 @@ mod stage;
 mod stories;
 mod summary;
 mod timeline;
+mod tiny_windows;
 mod tutorial;
 mod verdicts;
 mod vocabulary;

@@ -96,6 +96,10 @@ fn submitted(name: &str, fix: &[Setting]) -> App {
     app
 }
 
+pub(super) fn solved_fix() -> App {
+    submitted(REWORDED_RETRY, &[PINNED_KEY])
+}
+
 fn list() -> App {
     let mut app = app("naive-retry", "none", Appearance::default());
     play(&mut app, "j");
@@ -178,6 +182,16 @@ fn user_challenges_have_separate_progress() {
     let done = |own| Challenges::new(own, progress.clone()).iter_with_status().next().and_then(|(_, done)| done);
     assert_eq!(done(vec![earlier(NAIVE_RETRY)]), Some(true));
     assert_eq!(done(Vec::new()), None, "the built-in challenge of that name");
+}
+
+#[test]
+fn a_challenge_with_a_joiner_in_its_name_keeps_the_progress_that_0_1_13_saved() {
+    let challenge = Challenge { name: retryscope::model::Text::new("علی\u{200c}رضا"), ..earlier(NAIVE_RETRY) };
+    let progress = Progress::from([(r"own: علی\u{200c}رضا".to_owned(), true)]);
+
+    let challenges = Challenges::new(vec![challenge], progress);
+
+    assert_eq!(challenges.iter_with_status().next().and_then(|(_, done)| done), Some(true));
 }
 
 fn wordy_challenge() -> Challenge {

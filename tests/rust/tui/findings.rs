@@ -15,7 +15,7 @@ use retryscope_screen::internal::theme::Appearance;
 use serde_json::json;
 
 /// A list of `count` duplicates, whose tasks are named `order-1` and so on.
-fn list(count: usize) -> impl Program {
+pub(super) fn list(count: usize) -> impl Program {
     let events = (1..=count).flat_map(|task| {
         [(0, "sent"), (10, "effect"), (20, "effect")].map(|(at, event)| {
             format!(r#"{{"event":"{event}","at":{},"call":"{task}","task":"order-{task}"}}"#, task * 100 + at)

@@ -30,7 +30,7 @@ fn imported(file: &str) -> App {
 }
 
 /// Two calls for one task that both committed and timed out.
-fn charged_twice() -> App {
+pub(super) fn charged_twice() -> App {
     charged(2)
 }
 
@@ -42,6 +42,13 @@ fn charged(times: u64) -> App {
         [line(at, "sent"), line(at + 20, "effect"), line(at + 900, "timed-out")].concat()
     };
     imported(&(0..times).map(call).collect::<String>())
+}
+
+/// The lab's screen, without further traffic.
+pub(super) fn in_the_lab() -> App {
+    let mut app = charged_twice();
+    app.go_live(Box::new(Lab(Vec::new())));
+    app
 }
 
 /// A feed that starts a new run at each poll, until it has none left.
