@@ -180,7 +180,8 @@ def test_the_harness_asks_a_person_about_a_changed_amount():
         (["rejection"], "failed"),
         (["timeout", "success"], "completed"),
         (["timeout", "timeout", "timeout"], "asks a person"),
-        (["timeout", "rejection", "rejection"], "asks a person"),
+        (["timeout", "rejection"], "asks a person"),
+        (["timeout", "timeout", "rejection"], "asks a person"),
     ],
 )
 def test_the_recipe_makes_the_decisions_of_its_page(script, outcome):

@@ -74,9 +74,16 @@ pub(super) fn draw(
 
     let step_rows: usize = steps.iter().map(Vec::len).sum();
     let table_columns = without_left_margin(area).width.saturating_sub(BOX_COLUMNS);
-    let decisions = decision_lines(appearance, decisions, table_columns.into());
     // Without its box, the table needs one more row, for its title.
-    let table_rows = 1 + decisions.iter().map(Vec::len).sum::<usize>();
+    let rows_of = |table: &[Vec<Line<'_>>]| 1 + table.iter().map(Vec::len).sum::<usize>();
+    let whole_table = decision_lines(appearance, decisions, table_columns.into(), Wrapping::Everything);
+    let rows_of_others = headline.required_rows() + step_rows + sentences.required_rows();
+    let decisions = if rows_of_others + rows_of(&whole_table) <= usize::from(area.height) {
+        whole_table
+    } else {
+        decision_lines(appearance, decisions, table_columns.into(), Wrapping::OnlyResending)
+    };
+    let table_rows = rows_of(&decisions);
     // If the speaker's notes leave too few rows, the headline makes way for the conditions in the table.
     if headline.required_rows() + step_rows + table_rows > usize::from(area.height) {
         headline = TextBlock::default();
@@ -181,6 +188,8 @@ impl Spacing {
         spacing.between_decisions += spare.take_one_for_each(decision_gaps);
         // Two more rows let the headline's background grow from one row to three.
         spacing.around_headline += spare.take(2);
+        // This row stays blank, between the last sentence and the key bar.
+        spare.take(1);
         spacing.above_decisions += spare.take(1);
         spacing.between_steps += spare.take_one_for_each(step_gaps);
 
@@ -214,11 +223,24 @@ impl SpareRows {
 /// ├─ response ┤├ gap┤├─── next step ───┤
 /// ```
 ///
-/// In a narrow box, the next steps are shortened first. Then the details go, and last the responses are truncated.
-/// A response that leads to a resend is the exception. Its words are the conditions for safety, so it takes more lines.
-fn decision_lines(appearance: Appearance, decisions: &[RecipeDecision], columns: usize) -> Vec<Vec<Line<'static>>> {
+/// In a narrow box, the next steps are shortened, and a response that is too wide continues on further lines.
+fn decision_lines(
+    appearance: Appearance,
+    decisions: &[RecipeDecision],
+    columns: usize,
+    wrapping: Wrapping,
+) -> Vec<Vec<Line<'static>>> {
     let layout = RowLayout::measure(decisions, columns);
-    decisions.iter().map(|decision| layout.lines(appearance, decision)).collect()
+    decisions.iter().map(|decision| layout.lines(appearance, decision, wrapping)).collect()
+}
+
+/// The responses that may take further lines. Any other response that is too wide loses its whole detail, because a
+/// part of a list would read like all of it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Wrapping {
+    Everything,
+    /// For a page that is short of rows. The words that lead to a resend are the conditions for safety.
+    OnlyResending,
 }
 
 /// The measurements that all rows share.
@@ -256,25 +278,28 @@ impl RowLayout {
         Self { response_columns, response_limit, gap_columns, has_long_steps }
     }
 
-    fn lines(&self, appearance: Appearance, decision: &RecipeDecision) -> Vec<Line<'static>> {
-        let detail = fitting_detail(decision, self.response_columns);
-        let is_whole = width(&decision.after) <= self.response_columns && detail == &*decision.detail;
-        if is_whole || decision.then != NextStep::Resend {
-            return vec![self.first_line(appearance, &decision.after, detail, decision.then)];
+    fn lines(&self, appearance: Appearance, decision: &RecipeDecision, wrapping: Wrapping) -> Vec<Line<'static>> {
+        let RecipeDecision { after, detail, then } = decision;
+        if width(after) + width(detail) <= self.response_columns {
+            return vec![self.first_line(appearance, after, detail, *then)];
+        }
+        if wrapping == Wrapping::OnlyResending && *then != NextStep::Resend {
+            return vec![self.first_line(appearance, after, "", *then)];
         }
 
-        let (punctuation, detail) = split_detail(decision);
-        let mut response = wrap(&format!("{}{punctuation}", decision.after), self.response_columns).into_iter();
-        let first = self.first_line(appearance, &response.next().unwrap_or_default(), "", decision.then);
-        let further = response.map(|text| (StyleRole::Title, text)).chain(
-            wrap(detail, self.response_limit.saturating_sub(INDENT.len()))
-                .into_iter()
-                .map(|text| (StyleRole::Text, text)),
-        );
-
-        let mut lines = vec![first];
-        for (role, text) in further.filter(|(_, text)| !text.is_empty()) {
-            lines.push(Line::styled(format!("{INDENT}{text}"), appearance.style(role)));
+        let further_line = |role, text| Line::styled(format!("{INDENT}{text}"), appearance.style(role));
+        let (leading_detail, further_detail) = split_detail(decision, self.response_columns);
+        let mut lines = Vec::new();
+        if width(after) + width(leading_detail) <= self.response_columns {
+            lines.push(self.first_line(appearance, after, leading_detail, *then));
+        } else {
+            let mut response = wrap(&format!("{after}{leading_detail}"), self.response_columns).into_iter();
+            lines.push(self.first_line(appearance, &response.next().unwrap_or_default(), "", *then));
+            lines.extend(response.map(|text| further_line(StyleRole::Title, text)));
+        }
+        if !further_detail.is_empty() {
+            let detail_lines = wrap(further_detail, self.response_limit.saturating_sub(INDENT.len()));
+            lines.extend(detail_lines.into_iter().map(|text| further_line(StyleRole::Text, text)));
         }
         lines
     }
@@ -298,32 +323,25 @@ impl RowLayout {
     }
 }
 
-/// As much of the decision's detail as keeps the response within `columns`.
-///
-/// The examples of an unknown outcome are dropped from the end. Any other detail is whole or absent, because it may list
-/// conditions that hold only together.
-fn fitting_detail(decision: &RecipeDecision, columns: usize) -> &str {
-    let mut detail: &str = &decision.detail;
-    while width(&decision.after) + width(detail) > columns {
-        match detail.rsplit_once(", ") {
-            Some((earlier_examples, _)) if decision.then == NextStep::Unknown => detail = earlier_examples,
-            _ => return "",
-        }
-    }
-    detail
-}
-
-/// The width of a response in the line that has its next step.
+/// The columns that a response asks for in the line that has its next step: all its words if they fit in `columns`,
+/// and otherwise as few as possible.
 fn first_line_width(decision: &RecipeDecision, columns: usize) -> usize {
-    let detail = fitting_detail(decision, columns);
-    let wraps = decision.then == NextStep::Resend && detail.is_empty();
-    let (punctuation, _) = split_detail(decision);
-    width(&decision.after) + width(if wraps { punctuation } else { detail })
+    let whole = width(&decision.after) + width(&decision.detail);
+    if whole <= columns {
+        return whole;
+    }
+    let (punctuation, _) = split_detail(decision, 0);
+    width(&decision.after) + width(punctuation)
 }
 
-/// Splits `, retries left` into the comma, which stays in the response's line, and the words that may follow below it.
-fn split_detail(decision: &RecipeDecision) -> (&str, &str) {
-    decision.detail.split_once(' ').unwrap_or((&decision.detail, ""))
+/// Splits a detail into the part that stays in the response's line, and the words that follow below it. The line ends
+/// at the last comma within `columns`, or else with the detail's opening punctuation, such as the colon of `: a timeout`.
+fn split_detail(decision: &RecipeDecision, columns: usize) -> (&str, &str) {
+    let detail: &str = &decision.detail;
+    let mut at_commas = detail.rmatch_indices(", ").map(|(index, _)| detail.split_at(index + 1));
+    at_commas
+        .find(|(leading, _)| width(&decision.after) + width(leading) <= columns)
+        .unwrap_or_else(|| detail.split_once(' ').unwrap_or((detail, "")))
 }
 
 fn widest(widths: impl Iterator<Item = usize>) -> usize {

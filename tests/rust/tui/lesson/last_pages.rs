@@ -120,20 +120,39 @@ fn the_conditions_for_resending_are_whole_at_every_size_and_for_every_task() {
     }
 }
 
+/// The words that follow "Anything else" in its decision.
+fn examples_of_an_unknown_outcome(shown: &str) -> String {
+    let (_, rest) = shown.split_once("Anything else").expect(shown);
+    let rows = rest.lines().take_while(|row| !row.contains('╰') && !row.contains("For tested code"));
+    let responses = rows.map(|row| row.split(['·', '◆']).next().unwrap_or_default().replace('│', ""));
+    words(&responses.collect::<Vec<_>>().join(" "))
+}
+
 #[test]
-fn the_examples_of_an_unknown_outcome_are_dropped_from_the_end() {
+fn the_examples_of_an_unknown_outcome_are_whole_unless_the_rows_run_out() {
+    const ALL: &str = ": a rejection after a timeout, no key support, a changed amount";
     let app = turn_to("The recipe", lesson());
-    let examples_at = |columns| {
-        let shown = text(&paint(&app, (columns, 40)));
-        let (_, row) = shown.split_once("Anything else").expect(&shown);
-        row.split(['·', '◆']).next().expect(&shown).trim_end().to_owned()
-    };
+    let examples_at = |size| examples_of_an_unknown_outcome(&text(&paint(&app, size)));
 
-    let examples = [60, 80, 120].map(examples_at);
+    for columns in sampled(60..=130, 5) {
+        assert_eq!(examples_at((columns, 24)), ALL, "{columns} columns");
+    }
+    assert_eq!(examples_at((60, 18)), "");
+}
 
-    assert_eq!(examples[0], "");
-    assert_eq!(examples[1], ": a rejection after a timeout");
-    assert_eq!(examples[2], ": a rejection after a timeout, no key support, a changed amount");
+#[test]
+fn the_code_of_the_recipe_is_whole_at_every_size() {
+    let mut app = turn_to("The recipe", lesson());
+
+    press(&mut app, "C");
+
+    for size in SIZES {
+        let shown = text(&paint(&app, size));
+        assert_lacks(&shown, "…");
+        for part in ["def once(", r#""failed" if op.attempts == 1"#, "else ask_person(op))", "return op.outcome"] {
+            assert_contains(&shown, part);
+        }
+    }
 }
 
 #[test]
