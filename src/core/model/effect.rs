@@ -141,15 +141,39 @@ impl Effect {
         if is_usable { prefix } else { "id".to_owned() }
     }
 
-    /// The participle that goes with the noun, as in "an e-mail is sent". It differs from [`Effect::done`] only for a
-    /// charge: a customer is `charged`, but a charge is `made`.
+    /// The participle that goes with the noun, as in "an e-mail is sent". It differs from [`Effect::done`] if that would
+    /// repeat the noun: a customer is `charged` or `refunded`, but a charge is `made`, and a refund is `created`.
     pub fn made(&self) -> &str {
-        if self.is_charge() { "made" } else { &self.done }
+        if self.is_charge() {
+            "made"
+        } else if self.verb_repeats_noun() {
+            "created"
+        } else {
+            &self.done
+        }
+    }
+
+    /// The verb that takes the noun as its object: a service `sends` an e-mail, but `creates` a refund.
+    pub(crate) fn verb_before_noun(&self) -> &str {
+        if self.verb_repeats_noun() { "creates" } else { &self.verb }
+    }
+
+    /// The base form of [`Self::verb_before_noun`].
+    pub(crate) fn infinitive_before_noun(&self) -> String {
+        infinitive(self.verb_before_noun())
+    }
+
+    /// Whether the verb and the noun are one word, as in "refunds a partial refund" or "emails an e-mail".
+    fn verb_repeats_noun(&self) -> bool {
+        let letters = |words: &str| words.replace(|c: char| !c.is_alphanumeric(), "").to_lowercase();
+        let last_word = self.noun.split_whitespace().next_back().unwrap_or_default();
+        [&self.noun, last_word].map(letters).contains(&letters(&self.infinitive()))
     }
 
     /// The service's action: `charges acme $49.00`, `sends an e-mail (ann@example.com, Invoice 7)`.
     pub fn action_phrase(&self, args: &Args) -> String {
-        format!("{} {}", self.verb, self.object_of_verb(args))
+        let verb = if self.has_charge_as_noun_and_verb() { &self.verb } else { self.verb_before_noun() };
+        format!("{verb} {}", self.object_of_verb(args))
     }
 
     /// The requested action: `charge acme $49.00`, `an e-mail (ann@example.com)`.

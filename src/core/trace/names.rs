@@ -232,5 +232,5 @@ pub fn with_nouns_shortened_to(effect: &Effect, columns: usize) -> Effect {
 /// The verb that takes an effect as its object: a retry `makes` a charge, and `sends` an e-mail.
 pub fn verb_for_effect(effect: &Effect) -> &str {
     // This avoids "charges a charge".
-    if effect.is_charge() { "makes" } else { &effect.verb }
+    if effect.is_charge() { "makes" } else { effect.verb_before_noun() }
 }

@@ -50,7 +50,7 @@ fn summary(advice: &SpecAdvice, failed: &[FailedAssumption]) -> String {
     if effect.is_charge() {
         format!("{culprit} can charge a customer twice")
     } else {
-        format!("{culprit} can {} {} twice", effect.infinitive(), effect.noun_with_article())
+        format!("{culprit} can {} {} twice", effect.infinitive_before_noun(), effect.noun_with_article())
     }
 }
 

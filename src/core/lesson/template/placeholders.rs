@@ -60,9 +60,9 @@ fn vocabulary(task: &Task) -> Placeholders {
     let [noun, nouns] = short_nouns(effect);
     // Most effects use their own verb, as in "sends an e-mail". But "charges a charge" reads badly, so a charge gets
     // whichever verb suits the sentence.
-    let create = if effect.is_charge() { "create".to_owned() } else { effect.infinitive() };
-    let creates = if effect.is_charge() { "creates" } else { &*effect.verb };
-    let makes = if effect.is_charge() { "makes" } else { &*effect.verb };
+    let create = if effect.is_charge() { "create".to_owned() } else { effect.infinitive_before_noun() };
+    let creates = if effect.is_charge() { "creates" } else { effect.verb_before_noun() };
+    let makes = if effect.is_charge() { "makes" } else { effect.verb_before_noun() };
     vec![
         // The task of the whole lesson. `operation_id` keeps a speaker's ID, but calls the default task `invoice-7`.
         ("task", PlaceholderValue::Task(lesson_task(task))),
@@ -333,7 +333,7 @@ fn general_story(task: &Task) -> Placeholders {
     let displayed = DisplayedArgument::names_and_texts(effect, &task.args);
     let arguments: Vec<String> = displayed.filter(|(name, _)| !is_id(task, name)).map(|(_, text)| text).collect();
 
-    let opening = format!("Please {} {} for {id}", effect.infinitive(), effect.noun_with_article());
+    let opening = format!("Please {} {} for {id}", effect.infinitive_before_noun(), effect.noun_with_article());
     let request = if arguments.is_empty() {
         format!("{opening}.")
     } else {

@@ -148,6 +148,46 @@ fn the_lesson_and_what_if_use_the_verb_of_the_task() {
     }
 }
 
+fn task_with_words([noun, plural, verb, done]: [&str; 4]) -> Task {
+    let effect = json!({ "noun": noun, "plural": plural, "verb": verb, "done": done });
+    let args = json!({ "customer": "acme", "amountCents": 4900 });
+    serde_json::from_value(json!({ "id": "case-7", "tool": "act", "args": args, "effect": effect })).expect("a task")
+}
+
+#[test]
+fn the_first_page_has_another_verb_only_if_the_tasks_own_repeats_its_noun() {
+    for (effect, request, records) in [
+        (["refund", "refunds", "refunds", "refunded"], "Please create a refund for", "Refunds created"),
+        (["full refund", "full refunds", "refunds", "refunded"], "Please create a full refund", "Full refunds created"),
+        (["e-mail", "e-mails", "emails", "emailed"], "Please create an e-mail for", "E-mails created"),
+        (["reply", "replies", "replies", "replied"], "Please create a reply for", "Replies created"),
+        (["top-up", "top-ups", "tops up", "topped up"], "Please create a top-up for", "Top-ups created"),
+        (["refund", "refunds", "issues", "issued"], "Please issue a refund for", "Refunds issued"),
+        (["postcard", "postcards", "posts", "posted"], "Please post a postcard for", "Postcards posted"),
+    ] {
+        let talk = Talk::about(&task_with_words(effect)).expect("a lesson");
+
+        let shown = text(&paint(&start(LessonState::of_talk(talk)), (120, 40)));
+
+        assert!(shown.contains(request) && shown.contains(records), "{shown}");
+    }
+}
+
+#[test]
+fn no_page_refunds_a_refund() {
+    let task = task_with_words(["refund", "refunds", "refunds", "refunded"]);
+    let mut all = full_text(&task);
+
+    each_page(start(LessonState::of_talk(Talk::about(&task).expect("a lesson"))), |app| {
+        all += &retryscope::report::story::text(app.trace());
+    });
+
+    let repeated = r"(?i)refund(s|ed)? (a|a second|another|the|the only) refund|refunds? (\w+ ){0,2}refunded";
+    let found = regex_lite::Regex::new(repeated).expect("a pattern").find(&all).map(|found| found.as_str());
+    assert_eq!(found, None);
+    assert!(all.contains("Refunded twice") && all.contains("The service creates a refund (acme"));
+}
+
 #[test]
 fn a_changed_number_has_its_name_and_a_value_that_fits_is_whole() {
     const AMBULANCE: &str = r#"{"task": {"id": "call-311", "tool": "dispatch_ambulance",
