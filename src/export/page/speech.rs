@@ -12,7 +12,7 @@ use retryscope_core::internal::steps::{self as harness_steps, StepKind};
 use retryscope_core::lesson::{Chat, Pane};
 use retryscope_core::model::Text;
 use retryscope_core::model::text::fit;
-use retryscope_core::trace::{Payload, Snapshot};
+use retryscope_core::trace::Snapshot;
 use retryscope_screen::internal::app::App;
 
 use crate::export::markup::{Element, element};
@@ -24,7 +24,6 @@ const ARGUMENT_COLUMNS_MAX: usize = 60;
 /// | The stage shows | The paragraph |
 /// |---|---|
 /// | A chat between the user and the agent | Repeats the chat |
-/// | A copy of a request, with a label such as `1c` | Explains the `c` |
 /// | The model's calls | Repeats those calls |
 pub(super) fn paragraph(app: &App) -> Option<Element> {
     // A slide has no stage.
@@ -38,12 +37,6 @@ pub(super) fn paragraph(app: &App) -> Option<Element> {
         return Some(element("p").class("unseen").text(format!("User: {user} Agent: {agent}")));
     }
 
-    // A page can hide columns of the stage to keep the audience guessing. The note must not give the copy away.
-    let shows_whole_stage = staging.hide.is_empty();
-    if shows_whole_stage && has_copied_request(app) {
-        return Some(element("p").class("model").text("The letter c marks a copy, as in 1c."));
-    }
-
     let calls = model_calls(app);
     if calls.is_empty() || staging.hide.contains(&Pane::Agent) {
         return None;
@@ -54,12 +47,6 @@ pub(super) fn paragraph(app: &App) -> Option<Element> {
     let operation_id = &app.trace().scenario().task.id;
     let speaker = if has_pinned_key { format!("Model, for {operation_id}: ") } else { "Model: ".to_owned() };
     Some(element("p").class("model").child(element("b").text(speaker)).text(calls.join(", then ")))
-}
-
-/// Whether a request has been copied by the time on the app's clock.
-fn has_copied_request(app: &App) -> bool {
-    let mut sent_so_far = app.trace().messages().filter(|message| message.sent_at <= app.clock_time());
-    sent_so_far.any(|message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. }))
 }
 
 /// The model's words so far. A lesson can script them for each attempt, and otherwise they come from the run.

@@ -278,10 +278,24 @@ fn the_recipe_has_its_steps_and_their_numbers_on_the_code() {
 }
 
 #[test]
-fn a_slide_says_nothing_about_the_run_that_it_does_not_show() {
-    let run = json!({ "strategy": "pinned-key", "fault": "redelivery" });
-    let page = Page::of_beats(&json!([{ "run": run, "screen": "code", "code": { "lines": ["send()"] } }]));
-    assert!(!page.sections()[0].contains("marks a copy"));
+fn only_a_page_that_draws_its_run_quotes_the_model() {
+    let run = json!({ "strategy": "pinned-key", "fault": "lost-ack", "whatIf": ["model-rewords"] });
+    let drawn = json!({ "run": run, "at": "end", "headline": "The model rewords." });
+    let slide = json!({ "run": run, "screen": "code", "code": { "lines": ["send()"] } });
+
+    let page = Page::of_beats(&json!([drawn, slide]));
+
+    assert!(page.sections()[0].contains("Model, for"));
+    assert!(!page.sections()[1].contains("Model, for"));
+}
+
+#[test]
+fn a_copy_has_only_the_name_that_its_picture_uses() {
+    let run = json!({ "strategy": "naive-retry", "fault": "redelivery" });
+
+    let page = Page::of_beats(&json!([{ "run": run, "at": "end", "headline": "A request arrives twice." }]));
+
+    assert!(!page.sections()[0].contains("as in 1c"));
 }
 
 #[test]
