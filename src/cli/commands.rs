@@ -11,6 +11,7 @@ use retryscope_core::model::task::Name;
 use retryscope_core::model::{gallery, key};
 use retryscope_core::report;
 use retryscope_core::report::check::CheckResult;
+use retryscope_core::trace::Trace;
 use serde_json::{Map, Value};
 
 use super::input;
@@ -26,15 +27,18 @@ const CHECK_VERDICT_LINES: usize = 3;
 
 /// `run`: prints one run and its warnings.
 pub fn run(selection: &RunSelection, format: Format) -> Result<u8, Failure> {
-    let run = selection.run()?;
-    let file = selection.file().map(|(file, _)| file);
-    for warning in caveat::all_warnings(&run) {
+    print_run(&selection.run()?, selection.file().map(|(file, _)| file), format)
+}
+
+/// The warnings name `file`, if the run comes from one.
+pub(super) fn print_run(run: &Trace, file: Option<&Path>, format: Format) -> Result<u8, Failure> {
+    for warning in caveat::all_warnings(run) {
         warn(&input::prefix_with_file_name(file, &warning));
     }
 
     match format {
-        Format::Text => print(&report::story::text(&run))?,
-        Format::Json => ignore_closed_pipe(write_run_json(&run, BufWriter::new(io::stdout().lock())))?,
+        Format::Text => print(&report::story::text(run))?,
+        Format::Json => ignore_closed_pipe(write_run_json(run, BufWriter::new(io::stdout().lock())))?,
     }
     Ok(EXIT_OK)
 }

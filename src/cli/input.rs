@@ -3,10 +3,11 @@
 //! Here a *record* is a saved run, as `lab --out` writes it.
 
 mod detect;
+mod pipe;
 mod record_lines;
 
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, Cursor, ErrorKind, Read};
+use std::io::{self, BufRead, BufReader, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
 use retryscope_core::internal::challenge::ChallengeSpec;
@@ -25,6 +26,7 @@ use retryscope_screen::internal::lesson::state::LessonState;
 use strum::IntoStaticStr;
 
 pub(super) use self::detect::possible_kinds;
+pub(super) use self::pipe::{is_pipe, is_standard_input, take_keys_from_terminal};
 use self::record_lines::RecordError;
 pub(super) use self::record_lines::read_record;
 use super::output::Failure;
@@ -53,12 +55,10 @@ pub fn kind(file: &Path) -> Kind {
     possible_kinds_of_file(file).first().copied().unwrap_or(Kind::Scenario)
 }
 
-/// The possible kinds of a file. A pipe is not inspected, because it can only be read once.
+/// The possible kinds of a file. It leaves a pipe unread.
 fn possible_kinds_of_file(file: &Path) -> Vec<Kind> {
-    if !file.is_file() {
-        return Vec::new();
-    }
-    let Ok(text) = open_text(file) else { return Vec::new() };
+    let head = if is_pipe(file) { pipe::open_head(file) } else { open_bytes(file) };
+    let Ok(text) = as_text(file, head) else { return Vec::new() };
     possible_kinds(text.take(BYTES_MAX as u64))
 }
 
@@ -102,11 +102,7 @@ pub(super) fn parse_spec(file: &Path, text: &str) -> Result<RunSpec, String> {
 
 /// Runs a scenario file.
 pub fn run(file: &Path) -> Result<Trace, String> {
-    simulate_text(file, &text(file)?)
-}
-
-fn simulate_text(file: &Path, text: &str) -> Result<Trace, String> {
-    parse_spec(file, text)?.simulate().map_err(|error| format!("{}: {error}", shown(file)))
+    read_spec(file)?.simulate().map_err(|error| format!("{}: {error}", shown(file)))
 }
 
 /// Reads a saved run.
@@ -114,18 +110,9 @@ pub fn record(file: &Path) -> Result<Trace, String> {
     record_from(file, open_text(file)?)
 }
 
-/// Reads a record, or runs a scenario. The file is opened only once, so it may be a pipe.
+/// Reads a record, or runs a scenario.
 pub(super) fn read_record_or_simulate(file: &Path) -> Result<Trace, String> {
-    let mut reader = open_text(file)?;
-    let mut head = Vec::new();
-    reader.by_ref().take(BYTES_MAX as u64).read_to_end(&mut head).map_err(|error| describe_read_error(file, &error))?;
-    let is_record = possible_kinds(head.as_slice()).first() == Some(&Kind::Record);
-    let reader = Cursor::new(head).chain(reader);
-
-    if is_record {
-        return record_from(file, reader);
-    }
-    simulate_text(file, &decode_utf8(file, read_within_limit(file, reader)?)?)
+    if kind(file) == Kind::Record { record(file) } else { run(file) }
 }
 
 /// Reads a recorded run from `lines`. `file` names it in errors.
@@ -218,8 +205,12 @@ pub(super) fn expand_home(path: &Path) -> PathBuf {
 
 /// Opens a text file in any supported encoding, and reads it as UTF-8.
 fn open_text(file: &Path) -> Result<impl BufRead, String> {
+    as_text(file, open_bytes(file))
+}
+
+fn as_text(file: &Path, opened: io::Result<Box<dyn Read>>) -> Result<impl BufRead, String> {
     let describe = |error| describe_read_error(file, &error);
-    let mut text = to_utf8(open_bytes(file).map_err(describe)?);
+    let mut text = to_utf8(opened.map_err(describe)?);
 
     let mut head = Vec::new();
     text.by_ref().take(4).read_to_end(&mut head).map_err(describe)?;
@@ -231,8 +222,8 @@ fn open_text(file: &Path) -> Result<impl BufRead, String> {
 
 /// Opens a file, or standard input for `-`, without decoding it.
 pub(super) fn open_bytes(file: &Path) -> io::Result<Box<dyn Read>> {
-    if file.as_os_str() == "-" {
-        return Ok(Box::new(io::stdin().lock()));
+    if is_pipe(file) {
+        return pipe::open(file);
     }
     // Windows reports a directory as "access denied".
     if file.is_dir() {
@@ -255,12 +246,14 @@ pub(super) fn describe_errors(wanted: Kind, file: &Path, errors: json::Errors) -
         Some(found) if !kinds.contains(&wanted) => found,
         _ => return in_file(file, errors),
     };
+    // A command needs `-`, and not the words "standard input".
+    let argument = Text::new(&file.to_string_lossy());
     let hint = match found {
         Kind::Result => "save its `scenario` field as a file to open it".to_owned(),
-        Kind::Lesson => {
-            format!("retryscope {0} opens it, and retryscope export --lesson {0} --format html exports it", shown(file))
-        }
-        _ => format!("retryscope {} opens it", shown(file)),
+        Kind::Lesson => format!(
+            "retryscope {argument} opens it, and retryscope export --lesson {argument} --format html exports it"
+        ),
+        _ => format!("retryscope {argument} opens it"),
     };
     let found: &str = found.into();
     let wanted: &str = wanted.into();
@@ -274,12 +267,9 @@ pub(super) fn prefix_with_file_name(file: Option<&Path>, message: &str) -> Strin
 
 /// The file's name, safe to print.
 pub fn shown(file: &Path) -> Text {
-    match file.to_string_lossy() {
-        name if name == "-" => Text::new("standard input"),
-        name => Text::new(&name),
-    }
+    if is_standard_input(file) { Text::new("standard input") } else { Text::new(&file.to_string_lossy()) }
 }
 
-fn describe_read_error(file: &Path, error: &io::Error) -> String {
+pub(super) fn describe_read_error(file: &Path, error: &io::Error) -> String {
     format!("{}: {}", shown(file), reason(error, "file", "read it"))
 }

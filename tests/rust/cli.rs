@@ -15,6 +15,7 @@ mod help;
 mod input;
 mod key;
 mod lesson;
+mod pipes;
 mod run;
 mod split_keys;
 mod streams;

@@ -7,8 +7,16 @@ use std::os::unix::fs::FileTypeExt as _;
 
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::io::{Errno, retry_on_intr};
-use rustix::stdio::stdout;
+use rustix::stdio::{dup2_stdin, stdout};
 use rustix::termios::{QueueSelector, tcflush, tcgetwinsize};
+
+/// Makes the controlling terminal the standard input, and returns the former one. `None` if there is no such terminal.
+pub fn replace_standard_input() -> Option<File> {
+    let terminal = File::open("/dev/tty").ok()?;
+    let former = io::stdin().as_fd().try_clone_to_owned().ok()?;
+    dup2_stdin(terminal).ok()?;
+    Some(former.into())
+}
 
 /// Switches to raw mode.
 pub fn enter_raw_mode() -> io::Result<()> {

@@ -1,5 +1,6 @@
 //! Terminal size, output and modes.
 
+use std::fs::File;
 use std::io::{self, ErrorKind, Write as _};
 
 use crossterm::event::{DisableMouseCapture, EnableMouseCapture};
@@ -9,6 +10,11 @@ use crossterm_winapi::ScreenBuffer;
 
 /// `ERROR_PIPE_NOT_CONNECTED`, returned once the console host has exited.
 const CONSOLE_CLOSED: i32 = 233;
+
+/// Returns `None`, because Windows cannot make the console the standard input without unsafe code.
+pub const fn replace_standard_input() -> Option<File> {
+    None
+}
 
 /// Switches to raw mode and enables escape sequences.
 pub fn enter_raw_mode() -> io::Result<()> {

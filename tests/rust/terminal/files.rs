@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::terminal::session::{CTRL_S, Session, wait_for};
+use crate::terminal::session::{CTRL_C, CTRL_S, RIGHT, Session, wait_for};
 
 #[test]
 fn the_open_file_reloads_when_saved() {
@@ -67,6 +67,21 @@ fn a_short_talk_follows_its_file_through_a_mistake_and_a_rename() {
     fs::rename(file.with_extension("new"), &file).unwrap();
     wait_for("the edit", || session.screen().contains("Melon"));
     assert!(session.title_bar().starts_with("─ 2/2"), "{}", session.screen());
+}
+
+#[test]
+fn a_piped_lesson_opens_and_takes_its_keys_from_the_terminal() {
+    let beats = ["Apple", "Berry"].map(|say| serde_json::json!({ "screen": "text", "say": say }));
+    let chapters = [serde_json::json!({ "title": "Part", "beats": beats })];
+    let talk = serde_json::json!({ "title": "Mine", "about": "A talk.", "chapters": chapters });
+    let mut session = Session::new().prelude(&format!("echo '{talk}' |")).arg("-").start();
+    wait_for("the first page", || session.screen().contains("Apple"));
+
+    session.send(RIGHT);
+
+    wait_for("the second page", || session.screen().contains("Berry"));
+    session.send(CTRL_C);
+    session.assert_exit(130);
 }
 
 #[test]
