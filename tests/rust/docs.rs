@@ -2,6 +2,7 @@
 //!
 //! `.ci/regenerate docs::` regenerates the generated sections.
 
+mod adapted_talk;
 mod internals;
 mod portable;
 
