@@ -4,7 +4,7 @@
 const NON_JOINER: char = '\u{200C}';
 const JOINER: char = '\u{200D}';
 
-pub(super) const fn is_joiner(c: char) -> bool {
+pub(crate) const fn is_joiner(c: char) -> bool {
     matches!(c, NON_JOINER | JOINER)
 }
 

@@ -12,6 +12,7 @@ use super::subject::{TalkSubject, lesson_task, operation_id, payer};
 use super::{PlaceholderValue, Placeholders, run_task, words};
 use crate::lesson::limits::CODE_PAGE;
 use crate::model::effect::argument::DisplayedArgument;
+use crate::model::joiner::is_joiner;
 use crate::model::key::intent_key;
 use crate::model::task::{Args, Name};
 use crate::model::text::{capital, fit, width};
@@ -296,7 +297,7 @@ fn short_id(id: &Name) -> String {
     }
     let ending_start = id.char_indices().nth_back(ENDING_CHARACTERS - 1).map_or(0, |(index, _)| index);
     let (start, ending) = id.split_at(ending_start);
-    fit(start, ID_COLUMNS.saturating_sub(width(ending)), "…") + ending
+    fit(start, ID_COLUMNS.saturating_sub(width(ending)), "…") + ending.trim_start_matches(is_joiner)
 }
 
 /// The user's request in a chat, the agent's reply, and the harm of a duplicate. A payment has its own words: its

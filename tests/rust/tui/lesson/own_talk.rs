@@ -189,6 +189,20 @@ fn no_page_refunds_a_refund() {
 }
 
 #[test]
+fn a_shortened_name_never_turns_its_joiner_into_an_escape() {
+    for padding in 0..4 {
+        let name = format!("{0}{1}{0}", "ب".repeat(padding), "ی\u{200c}رب".repeat(20));
+        let args = json!({ "customer": name, "amountCents": 4900 });
+        let task =
+            serde_json::from_value(json!({ "id": name, "tool": "create_charge", "args": args })).expect("a task");
+
+        let talk = full_text(&task);
+
+        assert_eq!(talk.lines().find(|line| line.contains("u{200c}")), None);
+    }
+}
+
+#[test]
 fn a_changed_number_has_its_name_and_a_value_that_fits_is_whole() {
     const AMBULANCE: &str = r#"{"task": {"id": "call-311", "tool": "dispatch_ambulance",
         "args": {"address": "12 Elm Street", "priority": 2, "note": "Elderly man fell on the stairs"},
