@@ -72,6 +72,8 @@ pub fn is_quiz_finished(quiz: &LessonState) -> bool {
 
 // A lesson's pages
 
+pub use crate::lesson::slide::text::is_web_address;
+
 /// Opens the lesson's next chapter, at the end of its first page's playback.
 pub fn turn_chapter(app: &mut App) {
     perform(app, Action::Chapter(keys::step::StepDirection::Forward));

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use qrcode::{Color, EcLevel, QrCode};
+use retryscope_screen::internal::is_web_address;
 
 use crate::export::markup::{Element, element};
 
@@ -10,22 +11,22 @@ use crate::export::markup::{Element, element};
 const QUIET_ZONE: usize = 4;
 
 /// Only HTTP and HTTPS links are clickable, because another scheme could run code or open a local file.
-fn is_web_address(link: &str) -> bool {
+fn is_clickable(link: &str) -> bool {
     link.split_once("://").is_some_and(|(scheme, _)| matches!(scheme.to_lowercase().as_str(), "http" | "https"))
 }
 
 pub(super) fn paragraph(link: &str) -> Element {
     let paragraph = element("p").class("link");
-    if is_web_address(link) {
+    if is_clickable(link) {
         paragraph.child(element("a").attribute("href", link).attribute("rel", "noreferrer").text(link))
     } else {
         paragraph.text(link)
     }
 }
 
-/// `None` if a phone cannot open the link, or if it is too long for a QR code.
+/// `None` if the link is not a web address, or if it is too long for a QR code.
 pub(super) fn qr_code(link: &str) -> Option<Element> {
-    if !opens_on_phone(link) {
+    if !is_web_address(link) {
         return None;
     }
     let code = QrCode::with_error_correction_level(link, EcLevel::L).ok()?;
@@ -36,13 +37,6 @@ pub(super) fn qr_code(link: &str) -> Option<Element> {
         .attribute("role", "img")
         .attribute("aria-label", "QR code of the link");
     Some(image.child(element("path").attribute("d", dark_modules_path(&code))))
-}
-
-/// A phone opens `https://example.com` and `example.com/talk`, but not `docs/talk.md` or `./talk.md`.
-fn opens_on_phone(link: &str) -> bool {
-    let host = link.split('/').next().unwrap_or_default();
-    let starts_with_domain = host.contains('.') && !host.starts_with('.') && !host.contains(':');
-    (is_web_address(link) || starts_with_domain) && !link.contains(' ')
 }
 
 /// SVG path data with one rectangle for each horizontal stretch of dark modules.

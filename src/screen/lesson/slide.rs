@@ -12,7 +12,7 @@
 
 mod chart;
 mod recipe;
-mod text;
+pub(crate) mod text;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;

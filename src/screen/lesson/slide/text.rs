@@ -173,8 +173,9 @@ fn largest_qr_code(area: Rect, input: &PageInput<'_>, title: Option<&str>, link:
     })
 }
 
-/// `https://example.com` and `example.com/talk` are web addresses. `docs/talk.md` and `./talk` are paths.
-fn is_web_address(link: &str) -> bool {
+/// `https://example.com` and `example.com/talk` are web addresses. `docs/talk.md` and `./talk` are paths. Only a web
+/// address gets a QR code, here and in an exported lesson.
+pub fn is_web_address(link: &str) -> bool {
     let host = link.split('/').next().unwrap_or_default();
     let starts_with_domain = host.contains('.') && !host.starts_with('.');
     !link.contains(' ') && (link.contains("://") || starts_with_domain)

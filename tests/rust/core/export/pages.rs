@@ -246,6 +246,8 @@ fn a_closing_page_has_no_promotion_and_only_a_web_address_gets_a_qr_code() {
     let links = [
         ("https://example.com/talk?a=1&b=\"2\"", true, true),
         ("example.com/talk", false, true),
+        ("example.com:8080/talk", false, true),
+        ("ftp://example.com/talk", false, true),
         ("notes/<i>talk</i>.md", false, false),
         ("ask me in the hall", false, false),
     ];

@@ -174,7 +174,9 @@ fn a_web_address_gets_a_whole_qr_code_and_a_command_does_not() {
             json!([{ "screen": "text", "title": "Thanks", "link": link }, { "screen": "text", "title": "End" }]);
         present(&beats, Appearance::default())
     };
-    for (link, size) in [("https://example.com/talk", SIZE), ("example.com/talk", (100, 30))] {
+    for (link, size) in
+        [("https://example.com/talk", SIZE), ("example.com/talk", (100, 30)), ("example.com:8080/talk", SIZE)]
+    {
         let buffer = paint(&linking_to(link), size);
         assert!(text(&buffer).contains(link), "{}", text(&buffer));
         let modules = modules(&buffer);
