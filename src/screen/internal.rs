@@ -73,6 +73,7 @@ pub fn is_quiz_finished(quiz: &LessonState) -> bool {
 // A lesson's pages
 
 pub use crate::lesson::slide::text::is_web_address;
+pub use crate::stage::pending::requests_in_flight;
 
 /// Opens the lesson's next chapter, at the end of its first page's playback.
 pub fn turn_chapter(app: &mut App) {

@@ -3,10 +3,10 @@
 //! Each *step* of the animation holds the text of the cells at one time, and a caption with the totals.
 
 use retryscope_core::internal::names;
-use retryscope_core::trace::{Payload, Report, Snapshot, Trace};
+use retryscope_core::trace::{Report, Snapshot, Trace};
 use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::page_schedule;
 use retryscope_screen::internal::runs::grid::Cell;
+use retryscope_screen::internal::{page_schedule, requests_in_flight};
 
 use crate::export::film::{CellProgress, Step};
 use crate::export::playback::page_frames;
@@ -37,7 +37,7 @@ fn totals(states: &[Option<RunState<'_>>]) -> String {
     let states = || states.iter().flatten();
     let completed = states().filter(|state| state.reports().all(|report| report == Some(Report::Completed))).count();
     let duplicates = states().filter(|state| state.snapshot.is_duplicate()).count();
-    let in_flight: usize = states().map(RunState::requests_in_flight).sum();
+    let in_flight = states().flat_map(|state| requests_in_flight(&state.snapshot)).count();
     format!("Completed: {completed} · Duplicates: {duplicates} · Requests in flight: {in_flight}")
 }
 
@@ -53,14 +53,6 @@ impl RunState<'_> {
         self.run.agents().map(|agent| self.snapshot.report_of(agent).map(|(_, report)| report))
     }
 
-    /// Counts only the requests that will arrive, and not those that are being lost.
-    fn requests_in_flight(&self) -> usize {
-        let messages = self.snapshot.wire.iter().map(|in_flight| &in_flight.message);
-        messages
-            .filter(|message| matches!(message.payload, Payload::Request { .. }) && message.arrives_at().is_some())
-            .count()
-    }
-
     /// The cell's content while its run is going on. `None` once the run has ended: the cell then shows the outcome.
     fn progress(&self) -> Option<CellProgress> {
         if self.snapshot.ended {
@@ -73,7 +65,7 @@ impl RunState<'_> {
 
         let (css_class, words_after_count) = if self.snapshot.is_duplicate() {
             ("bad", noun)
-        } else if all_reports.is_some() && self.requests_in_flight() > 0 {
+        } else if all_reports.is_some() && requests_in_flight(&self.snapshot).next().is_some() {
             // Every agent has reported, but a late request may still charge. The cell reads "1 so far".
             ("late", "so far")
         } else {

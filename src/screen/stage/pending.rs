@@ -50,7 +50,7 @@ impl Pending {
 }
 
 /// The requests that are on their way, without the lost ones.
-pub(crate) fn requests_in_flight(snapshot: &Snapshot<'_>) -> impl Iterator<Item = MessageId> {
+pub fn requests_in_flight(snapshot: &Snapshot<'_>) -> impl Iterator<Item = MessageId> {
     let messages = snapshot.wire.iter().map(|in_flight| &in_flight.message);
     messages
         .filter(|message| matches!(message.payload, Payload::Request { .. }) && message.arrives_at().is_some())
