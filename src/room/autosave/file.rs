@@ -10,8 +10,9 @@ use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use retryscope_platform::files::{create_private, create_private_dirs, state_dir};
+use retryscope_platform::files::{create_private_dirs, state_dir};
 use serde::{Deserialize, Serialize};
+use tempfile::NamedTempFile;
 
 use super::Snapshot;
 use super::lesson::{LessonOutline, SavedLesson};
@@ -180,7 +181,6 @@ impl StateFile {
 
     /// Succeeds also if the file does not exist.
     pub(super) fn remove(&self) -> io::Result<()> {
-        _ = fs::remove_file(temporary_path(&self.path));
         match fs::remove_file(&self.path) {
             Err(error) if !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Err(error),
             _ => Ok(()),
@@ -205,20 +205,14 @@ pub(super) fn touch(path: &Path) -> io::Result<()> {
     replace_atomically(path, &[])
 }
 
-/// A crash leaves either the old contents or the new ones.
+/// A crash leaves either the old contents or the new ones. Only this user can read the new file, and it replaces a link
+/// instead of following it.
 fn replace_atomically(path: &Path, contents: &[u8]) -> io::Result<()> {
-    // A crash may have left the temporary file behind.
-    let temporary = temporary_path(path);
-    _ = fs::remove_file(&temporary);
-    let mut file = create_private(&temporary)?;
+    let mut file = NamedTempFile::new_in(path.parent().ok_or(ErrorKind::InvalidInput)?)?;
     file.write_all(contents)?;
-    file.sync_data()?;
-    drop(file);
-    fs::rename(&temporary, path)
-}
-
-fn temporary_path(path: &Path) -> PathBuf {
-    path.with_extension("new")
+    file.as_file().sync_data()?;
+    file.persist(path)?;
+    Ok(())
 }
 
 fn unix_seconds() -> u64 {

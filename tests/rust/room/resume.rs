@@ -261,6 +261,24 @@ fn the_page_the_scores_and_the_solved_levels_outlast_a_closed_terminal_and_a_shu
 }
 
 #[test]
+fn a_save_replaces_a_link_with_a_private_file_and_leaves_nothing_else() {
+    let mut host = Host::new("link");
+    let target = host.home.join("public.txt");
+    fs::write(&target, "untouched").unwrap();
+    fs::set_permissions(&target, fs::Permissions::from_mode(0o644)).unwrap();
+    std::os::unix::fs::symlink(&target, host.state_file()).unwrap();
+
+    host.turn_to(QUIZ_BEFORE, 1);
+    host.end_by(Signal::TERM);
+
+    let saved = fs::symlink_metadata(host.state_file()).unwrap();
+    assert!(saved.is_file());
+    assert_eq!(saved.permissions().mode() & 0o777, 0o600);
+    assert_eq!(fs::read_to_string(target).unwrap(), "untouched");
+    assert_eq!(fs::read_dir(host.home.join("retryscope/rooms")).unwrap().count(), 1);
+}
+
+#[test]
 fn state_that_cannot_be_used_is_set_aside_with_its_reason() {
     let mut host = Host::new("aside");
     host.turn_to(QUIZ_BEFORE, 1);
@@ -303,7 +321,8 @@ fn a_state_that_cannot_be_written_is_reported_until_a_save_succeeds_and_the_work
     without_folder.wait_for("workshop cannot be saved Question");
 
     let mut host = Host::new("unwritable");
-    let obstacle = host.state_file().with_extension("new");
+    // A file cannot replace a folder.
+    let obstacle = host.state_file();
     fs::create_dir(&obstacle).unwrap();
     host.turn_to(QUIZ_BEFORE, 1);
     host.wait_for("cannot resume");
@@ -318,7 +337,10 @@ fn a_state_that_cannot_be_written_is_reported_until_a_save_succeeds_and_the_work
 
     host.turn_to(FORWARD, 3);
     host.wait_until_saved(|text| text.contains("\"page\":2"));
-    fs::create_dir(&obstacle).unwrap();
+    // The talk's timer can cause a save between the two steps.
+    crate::terminal::session::wait_for("the obstacle", || {
+        fs::remove_file(&obstacle).and_then(|()| fs::create_dir(&obstacle)).is_ok()
+    });
     // A vote makes the save fail. A key could also clear the message about that failure.
     let mut phone = Phone::joined(host.address);
     let round = round_of(&state(&mut phone));

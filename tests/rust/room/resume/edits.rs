@@ -255,8 +255,11 @@ fn each_corrected_option_keeps_the_page_and_gets_its_own_copy_of_the_earlier_sta
 fn nothing_is_dropped_if_the_earlier_state_cannot_be_set_aside() {
     let first = Lesson::with_twins();
     let mut workshop = Workshop::killed("no-copy", first.clone(), 2);
+    // A file name has at most 255 bytes, so there is no space for the suffix of a copy.
+    let (file, _) = saved_files(&workshop.host).pop_first().unwrap();
+    let long_name = format!("{:x<250}.json", format!("{}-", workshop.host.address.port()));
+    fs::rename(&file, file.with_file_name(long_name)).unwrap();
     let files = saved_files(&workshop.host);
-    fs::create_dir(files.keys().next().unwrap().with_extension("set-aside.new")).unwrap();
 
     workshop.start_with(&first.with_other_option(1));
     workshop.host.wait_for("cannot be set aside: It stays as it is,");
