@@ -4,7 +4,6 @@
 //! IDs that it has issued without storing them.
 
 use std::collections::HashMap;
-use std::hash::{BuildHasher, RandomState};
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
@@ -117,10 +116,8 @@ impl Signer {
     }
 }
 
-/// Each `RandomState` has different keys, which are seeded by the operating system. So hashing a constant gives a new,
-/// unpredictable number each time.
 fn random_u64() -> u64 {
-    RandomState::new().hash_one("random")
+    getrandom::u64().expect("the operating system provides random numbers")
 }
 
 #[cfg(test)]
