@@ -54,6 +54,12 @@ function setText(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
+/** @type {(button: HTMLElement, label: string) => void} */
+function setLabel(button, label) {
+  button.title = label;
+  button.setAttribute("aria-label", label);
+}
+
 const RIGHT_TO_LEFT = "[\\u0590-\\u08ff\\ufb1d-\\ufdff\\ufe70-\\ufefc]";
 const rightToLeftNames = new RegExp(`${RIGHT_TO_LEFT}(?:[^\\w$#]*${RIGHT_TO_LEFT})*`, "g");
 /** @type {(text: string) => string} Keeps a right-to-left name from reordering the English words around it. */
@@ -78,12 +84,13 @@ function showSection() {
   for (const link of all(document, "#runs a")) link.setAttribute("aria-current", String(link.getAttribute("href") === `#${current.id}`));
   byId("stage").hidden = !current.dataset.clip;
   byId("playback").classList.toggle("still", stepsOf().length < 2);
-  for (const [id, name] of [["back", "Previous"], ["forward", "Next"]]) {
-    byId(id).title = `${name} ${isOnPage() ? "page" : "event"}`;
-    byId(id).setAttribute("aria-label", byId(id).title);
-  }
+  setLabel(byId("back"), isOnPage() ? "Previous page" : "Previous event");
+  setLabel(byId("forward"), isOnPage() ? "Next page" : "Next event");
   if (pages.length === 0) return;
   document.body.className = isOnPage() ? "lesson" : "run";
+  document.body.classList.toggle("advanced", isAdvanced(current));
+  document.body.classList.toggle("at-stop", isAtStop());
+  if (isAtStop()) setLabel(byId("forward"), "Go on");
   if (isOnPage()) return showProgress(shown);
   showTitle(`${fullTitle} · ${all(current, "h2")[0].textContent}`);
   byId("progress").replaceChildren();
@@ -275,6 +282,7 @@ function openSection(section, { isAnimated = false } = {}) {
   // A run of the summary opens at its start, so that the reader can predict it.
   else seek(section.classList.contains("cell-run") ? 0 : Infinity);
   if (pages.length > 0) scrollTo(0, 0);
+  closeContents();
   followCell(previous);
   try {
     if (sections.length > 1) history.replaceState(null, "", `#${section.id}`);
@@ -282,6 +290,9 @@ function openSection(section, { isAnimated = false } = {}) {
     // A sandboxed frame has no history of its own, and Safari limits how often it may change.
   }
 }
+
+/** The list of the advanced chapters covers the page while it is open. */
+const closeContents = () => document.querySelector("#appendix details")?.removeAttribute("open");
 
 /**
  * Several summaries can share a run, so its link leads back to the one that opened it. The focus moves to that link, and
@@ -318,7 +329,11 @@ function goForward() {
   else seek(Infinity);
 }
 
-const goBack = () => openSection(pages[pages.indexOf(current) - 1]);
+/** After a jump past a question, going back leads to that question, and not to its answer. */
+function goBack() {
+  const previous = pages[pages.indexOf(current) - 1];
+  openSection(previous && answers.isHiddenAnswer(previous) ? questionOf(previous) : previous);
+}
 
 /** @type {(by: number) => void} Going back stops at the start of this chapter first. */
 function turnChapter(by) {
@@ -478,6 +493,8 @@ function listen() {
   for (const section of sections) {
     all(section, ".options button").forEach((button, option) => button.addEventListener("click", () => pick(option)));
   }
+  // A link to the open page changes no address, so nothing else would close the list.
+  for (const link of all(document, "#appendix a")) link.addEventListener("click", closeContents);
   slider.addEventListener("input", seekToSlider);
   // After a drag, the arrow keys turn the page again.
   slider.addEventListener("pointerup", () => slider.blur());

@@ -1,41 +1,75 @@
 // The reader's answers. A question is a section with buttons, and the next section reveals its answer.
 
+/**
+ * @typedef {object} Reply
+ * @property {number} [picked] The index of the chosen option.
+ * @property {boolean} [isClosed] Whether the answer was shown after the reader had chosen.
+ * @property {boolean} [isSkipped] Whether the answer was shown before the reader had chosen.
+ */
+
+/** @type {(answer: HTMLElement) => HTMLElement} */
+const questionOf = (answer) => /** @type {HTMLElement} */ (answer.previousElementSibling);
+
+/** @type {(question: HTMLElement) => string} A tab can open another lesson, or a corrected one, which has other replies. */
+const storageKey = (question) => JSON.stringify([location.pathname, question.id, all(question, "h2, .options").map((part) => part.textContent)]);
+
+/** @type {(question: HTMLElement) => Reply} */
+function storedReply(question) {
+  try {
+    return JSON.parse(sessionStorage.getItem(storageKey(question)) ?? "{}");
+  } catch {
+    // The browser refuses storage, as it does if cookies are blocked.
+    return {};
+  }
+}
+
+/** @type {(question: HTMLElement, reply: Reply) => void} Marks the reader's choice in a question, and in its answer. */
+function markReply(question, { picked, isClosed }) {
+  if (picked === undefined) return;
+  all(question, ".options button").forEach((button, index) => {
+    button.setAttribute("aria-pressed", String(index === picked));
+    if (isClosed) button.setAttribute("aria-disabled", String(index !== picked));
+  });
+  if (isClosed) question.nextElementSibling?.querySelectorAll(".options li")[picked].classList.add("picked");
+}
+
+/** The replies last as long as the tab, or until a reload if the browser refuses storage. */
 class Answers {
-  /** @type {Map<Element, number>} The chosen option of each question. */
-  #picked = new Map();
-  /** @type {Set<Element>} The questions whose answer was shown after the reader had chosen. */
-  #closed = new Set();
-  /** @type {Set<Element>} The questions whose answer was shown before the reader had chosen. */
-  #skipped = new Set();
+  /** @type {Map<HTMLElement, Reply>} */
+  #replies = new Map();
+
+  constructor() {
+    for (const question of all(document, "section.question")) {
+      this.#replies.set(question, storedReply(question));
+      markReply(question, this.#replyTo(question));
+    }
+  }
 
   /**
    * Chooses an option, unless the answer has been shown. Returns whether it was the reader's choice already.
    * @type {(question: HTMLElement, option: number) => boolean}
    */
   pick(question, option) {
-    const buttons = all(question, ".options button");
-    if (this.#picked.get(question) === option) return true;
-    if (this.#closed.has(question) || option >= buttons.length) return false;
-    this.#picked.set(question, option);
-    buttons.forEach((button, index) => button.setAttribute("aria-pressed", String(index === option)));
+    const { picked, isClosed } = this.#replyTo(question);
+    if (picked === option) return true;
+    if (!isClosed && option < all(question, ".options button").length) this.#update(question, { picked: option });
     return false;
   }
 
   /**
-   * Closes the question before an answer, and marks the reader's choice.
+   * Closes the question before an answer. A reader who skipped the question may come back to it, but it no longer counts.
    * @type {(answer: HTMLElement) => void}
    */
   reveal(answer) {
-    const question = /** @type {HTMLElement} */ (answer.previousElementSibling);
-    const picked = this.#picked.get(question);
-    // A reader who skipped the question may come back to it, but it no longer counts.
-    if (picked === undefined) {
-      this.#skipped.add(question);
-      return;
-    }
-    this.#closed.add(question);
-    all(question, ".options button").forEach((button, index) => button.setAttribute("aria-disabled", String(index !== picked)));
-    all(answer, ".options li")[picked].classList.add("picked");
+    const question = questionOf(answer);
+    this.#update(question, this.#replyTo(question).picked === undefined ? { isSkipped: true } : { isClosed: true });
+  }
+
+  /** @type {(section: HTMLElement) => boolean} Whether this is an answer that the reader has not seen yet. */
+  isHiddenAnswer(section) {
+    if (!section.classList.contains("answer")) return false;
+    const { isClosed, isSkipped } = this.#replyTo(questionOf(section));
+    return !isClosed && !isSkipped;
   }
 
   /**
@@ -43,10 +77,26 @@ class Answers {
    * @type {(questions: HTMLElement[]) => string}
    */
   score(questions) {
-    const answered = questions.filter((question) => this.#closed.has(question) && !this.#skipped.has(question));
+    const answered = questions.filter((question) => this.#replyTo(question).isClosed && !this.#replyTo(question).isSkipped);
     if (2 * answered.length <= questions.length) return "";
     const right = answered.filter((question) => question.nextElementSibling?.querySelector(".right.picked"));
     return `You predicted ${right.length} of ${answered.length} correctly.`;
   }
-}
 
+  /** @type {(question: HTMLElement) => Reply} */
+  #replyTo(question) {
+    return this.#replies.get(question) ?? {};
+  }
+
+  /** @type {(question: HTMLElement, change: Reply) => void} */
+  #update(question, change) {
+    const reply = { ...this.#replyTo(question), ...change };
+    this.#replies.set(question, reply);
+    markReply(question, reply);
+    try {
+      sessionStorage.setItem(storageKey(question), JSON.stringify(reply));
+    } catch {
+      // The storage is refused or full, so the reply stays only in this page.
+    }
+  }
+}

@@ -7,6 +7,7 @@
 //! Start reading at `runs`, and then at `lesson`. Both store their frames in a [film](super::film). A *slide* is a
 //! lesson page without a stage, such as a title or a chart, and has no animation.
 
+mod appendix;
 mod clips;
 mod figure;
 mod lesson;
@@ -53,7 +54,7 @@ struct HtmlDocument<'a> {
     description: &'a str,
     keyboard_help: &'a [KeyboardHelp],
     sections: Vec<Element>,
-    /// An element that stays beside every section: the table of the 16 runs.
+    /// An element that stays beside the sections: the table of the 16 runs, or the links of a lesson's appendix.
     aside: Option<Element>,
     /// The runs as text, below the controls.
     transcript: Option<Element>,

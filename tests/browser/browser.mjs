@@ -12,6 +12,7 @@ const ARGS = ['--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', '
 // Layout and theme are independent, so each size is tested with one theme.
 export const PHONE = { width: 390, height: 844, theme: 'light' };
 export const DESKTOP = { width: 1440, height: 900, theme: 'dark' };
+export const SMALL_PHONE = { width: 320, height: 568, theme: 'dark' };
 export const SIZES = [
   { width: 360, height: 640, theme: 'dark' }, { width: 390, height: 664, theme: 'dark' }, PHONE, { width: 844, height: 390, theme: 'dark' }, { width: 768, height: 1024, theme: 'light' },
   { width: 1280, height: 720, theme: 'light' }, DESKTOP,

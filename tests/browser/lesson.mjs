@@ -1,9 +1,10 @@
 // The whole lesson: every page, every answer, the links and the score.
-import { BYTES_MAX, DESKTOP, PHONE, SIZES, audit, check, isPlaying, make, open, openWithFakeClock, same, shownId, stageText, swipe, textWithoutScript, walk } from './browser.mjs';
+import { appendix } from './appendix.mjs';
+import { BYTES_MAX, DESKTOP, PHONE, SIZES, SMALL_PHONE, audit, check, isPlaying, make, open, openWithFakeClock, same, shownId, stageText, swipe, textWithoutScript, walk } from './browser.mjs';
 import { clicker } from './clicker.mjs';
 import { stepping } from './stepping.mjs';
 import { summaryRuns } from './summary.mjs';
-import { CODE, LINK, NOT_A_WEB_LINK, TITLE, ownLesson } from './talk.mjs';
+import { CODE, LINK, NOT_A_WEB_LINK, TITLE, oneQuestion, ownLesson } from './talk.mjs';
 
 export async function lessonPage() {
   const { address, bytes } = make('lesson.html', 'export', '--lesson', '--format', 'html');
@@ -12,11 +13,18 @@ export async function lessonPage() {
   await answerAll(address, PHONE, 'wrong');
   const pages = await outline(address);
   await answerOne(address, pages);
+  await reloads(address, pages);
+  await withoutStorage(address, pages);
+  await otherLesson();
+  await backToQuestion(address, pages);
+  await stopBeforeQuestion(address);
   await playback(address, pages);
   await clicker(address);
   await stepping(address);
   for (const size of SIZES) await ignoredWords(address, pages, size);
   await navigation(address, pages);
+  await appendix(address);
+  for (const size of [SMALL_PHONE, ...SIZES]) await help(address, size);
   await summaryRuns(address);
   for (const size of SIZES) await everyPage(address, size);
   const text = await textWithoutScript(address);
@@ -98,6 +106,123 @@ async function answerOne(address, pages) {
   same('a revealed answer is final', await page.textContent('.shown [aria-pressed=true] b'), '1');
   await page.keyboard.press('End');
   same('one answer gives no score', await page.textContent('.shown .score'), '');
+  await page.close();
+}
+
+/** @type {(page: import('playwright-core').Page) => Promise<void>} */
+async function reload(page) {
+  await page.reload();
+  await page.waitForSelector('.ready');
+}
+
+/** @type {(page: import('playwright-core').Page, id: string) => Promise<void>} */
+async function jumpTo(page, id) {
+  await page.evaluate((id) => { location.hash = id; }, id);
+  await page.waitForSelector(`.shown[id="${id}"]`);
+}
+
+/** @type {(page: import('playwright-core').Page, id: string, kind: 'right' | 'wrong') => Promise<void>} */
+async function choose(page, id, kind) {
+  await jumpTo(page, id);
+  await page.locator('.shown button').nth(await optionThatIs(page, kind)).click();
+}
+
+/** @type {(page: import('playwright-core').Page) => Promise<string>} */
+async function score(page) {
+  await page.keyboard.press('End');
+  return page.textContent('.shown .score');
+}
+
+/** @type {(pages: Outline[]) => string[]} */
+const questionIds = (pages) => pages.filter(({ kind }) => kind === 'question').map(({ id }) => id);
+
+/** @type {(address: string, pages: Outline[]) => Promise<void>} The answers last as long as the tab. */
+async function reloads(address, pages) {
+  const [skipped, wrong, ...right] = questionIds(pages);
+  const page = await open(`${address}#${skipped}`, { reducedMotion: true });
+  await forward(page);
+  await reload(page);
+  for (const id of [skipped, wrong, ...right]) {
+    await choose(page, id, id === wrong ? 'wrong' : 'right');
+    await reload(page);
+    same(`page ${id}: the choice survives a reload`, await page.locator('.shown [aria-pressed=true]').count(), 1);
+    await forward(page);
+  }
+  await reload(page);
+  await jumpTo(page, wrong);
+  await page.keyboard.press(String(await optionThatIs(page, 'right') + 1));
+  same('a reload changes neither a skipped nor a revealed answer', await score(page), 'You predicted 2 of 3 correctly.');
+
+  const otherTab = await open(address, { reducedMotion: true });
+  same('another tab has no answers', await score(otherTab), '');
+  for (const tab of [page, otherTab]) await tab.close();
+}
+
+/** @type {(address: string, pages: Outline[]) => Promise<void>} */
+async function withoutStorage(address, pages) {
+  const refusals = {
+    blocked: () => Object.defineProperty(window, 'sessionStorage', { get() { throw new DOMException('', 'SecurityError'); } }),
+    full: () => { Storage.prototype.setItem = () => { throw new DOMException('', 'QuotaExceededError'); }; },
+  };
+  for (const [name, refuse] of Object.entries(refusals)) {
+    const page = await open(address, { reducedMotion: true });
+    await page.addInitScript(refuse);
+    await reload(page);
+    for (const id of questionIds(pages)) {
+      await choose(page, id, 'right');
+      await forward(page);
+    }
+    same(`the answers count if the storage is ${name}`, await score(page), 'You predicted 4 of 4 correctly.');
+    await page.close();
+  }
+}
+
+/** A file that is exported again with another question does not inherit the answer. */
+async function otherLesson() {
+  const exportWith = (ask) => make('edited.html', 'export', '--lesson', oneQuestion(ask), '--format', 'html');
+  const page = await open(exportWith('How many?').address, { reducedMotion: true });
+  await choose(page, '2', 'right');
+  exportWith('Which one?');
+  await reload(page);
+  same('the new question is shown', await page.textContent('.shown h2'), 'Which one?');
+  same('it has no choice yet', await page.locator('.shown [aria-pressed=true]').count(), 0);
+  await page.close();
+}
+
+/** @type {(address: string, pages: Outline[]) => Promise<void>} */
+async function backToQuestion(address, pages) {
+  const index = pages.findIndex(({ kind }) => kind === 'question');
+  const [question, answer, next] = pages.slice(index).map(({ id }) => id);
+  const page = await open(`${address}#${next}`, { reducedMotion: true });
+  await page.keyboard.press('PageUp');
+  same('going back leads to a question that was never asked', await shownId(page), question);
+  for (const key of ['PageDown', 'PageDown', 'PageUp']) await page.keyboard.press(key);
+  same('and to its answer once that has been shown', await shownId(page), answer);
+  await page.close();
+}
+
+/** @type {(address: string) => Promise<void>} A page that waits before its question says how to get there. */
+async function stopBeforeQuestion(address) {
+  const page = await openWithFakeClock(address, SMALL_PHONE);
+  const prompts = () => page.$$eval('.shown .cues .hint, #forward span', (all) => all.filter((one) => one.checkVisibility()).map((one) => one.textContent).join(' | '));
+  await jumpTo(page, await page.getAttribute('.question:has(.cue.stop)', 'id'));
+  await page.keyboard.press('r');
+  same('a playing page does not ask to go on', await prompts(), '');
+  await page.clock.fastForward(60_000);
+  same('its stop does', await prompts(), 'Go on to see the question. | Go on');
+  await page.getByRole('button', { name: 'Go on' }).click();
+  await page.clock.fastForward(60_000);
+  check('then the question is asked', await page.isVisible('.shown .options') && await prompts() === '');
+  await page.close();
+}
+
+/** @type {(address: string, size: object) => Promise<void>} */
+async function help(address, size) {
+  const page = await open(address, { ...size, reducedMotion: true });
+  await page.click('#help');
+  const [dialog, close] = await Promise.all(['#keys', '#keys button'].map((part) => page.locator(part).boundingBox()));
+  check(`the help's Close button is in view at ${size.width}x${size.height}`, close.y + close.height <= dialog.y + dialog.height, { dialog, close });
+  if (size === SMALL_PHONE) await audit('the help', page);
   await page.close();
 }
 

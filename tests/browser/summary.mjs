@@ -1,11 +1,12 @@
 // The summary of the exported lesson: each cell opens its run, and a link leads back.
-import { DESKTOP, PHONE, SIZES, audit, check, make, open, run, same, shownId, stageText, walk, strategyTitle } from './browser.mjs';
+import { DESKTOP, PHONE, SIZES, SMALL_PHONE, audit, check, make, open, run, same, shownId, stageText, walk, strategyTitle } from './browser.mjs';
 import { summaryAbout, twoSummaries } from './talk.mjs';
 
 /** @type {(address: string) => Promise<void>} */
 export async function summaryRuns(address) {
   const { runs } = JSON.parse(run('summary', '--format', 'json'));
   for (const size of [DESKTOP, PHONE]) await everyCell(address, size, runs);
+  for (const size of [SMALL_PHONE, ...SIZES]) await wholeWords(address, size);
   for (const size of SIZES) await oneRun(address, size);
   await keysAndHistory(address);
   await sharedRuns();
@@ -62,8 +63,7 @@ async function everyCell(address, size, runs) {
 }
 
 /** @type {(address: string, size: object) => Promise<void>} */
-async function oneRun(address, size) {
-  const name = `a run of the summary at ${size.width}x${size.height}`;
+async function wholeWords(address, size) {
   const page = await openSummary(address, size);
   const broken = await page.$$eval('.shown .outcomes :is(th, span, small)', (labels) => labels.flatMap((label) => [...label.childNodes]).filter((node) => node instanceof Text).flatMap((text) => {
     const isBroken = ({ 0: word, index }) => {
@@ -74,7 +74,15 @@ async function oneRun(address, size) {
     };
     return [...text.data.matchAll(/\w+/g)].filter(isBroken).map(([word]) => word);
   }));
-  check(`${name}: no word of the table is broken`, broken.length === 0, broken);
+  check(`no word of the table is broken at ${size.width}x${size.height}`, broken.length === 0, broken);
+  check(`the table fits at ${size.width}x${size.height}`, (await page.evaluate(() => measure())).overflow <= 0);
+  await page.close();
+}
+
+/** @type {(address: string, size: object) => Promise<void>} */
+async function oneRun(address, size) {
+  const name = `a run of the summary at ${size.width}x${size.height}`;
+  const page = await openSummary(address, size);
   await openCell(page, 9);
   const link = await page.locator('.shown .return').boundingBox();
   check(`${name}: the link back is in view, and fits a finger`, link.y >= 0 && link.y + link.height <= size.height && link.height >= 40, link);

@@ -24,6 +24,7 @@ use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
 use retryscope_screen::internal::theme::Appearance;
 use retryscope_screen::internal::{advanced_heading, offers_next_steps, summary_sentences, tried_fixes, turn_chapter};
 
+use super::appendix::Appendix;
 use super::clips::Clips;
 use super::summary::Summaries;
 use super::{HtmlDocument, KeyboardHelp, figure, link, progress, speech};
@@ -64,7 +65,9 @@ pub(crate) fn lesson_with_progress(
         summaries: Summaries::new(ascii),
     };
     let mut sections = Vec::new();
+    let mut appendix = Appendix::default();
     visit_pages(state, ascii, |app| {
+        appendix.add_page(app);
         sections.push(section(app, &mut recording));
         report(sections.len(), page_count);
     })?;
@@ -76,7 +79,7 @@ pub(crate) fn lesson_with_progress(
         description: about,
         keyboard_help: &[KEYS],
         sections,
-        aside: None,
+        aside: appendix.into_navigation(advanced_heading(state)),
         transcript: None,
     };
     Ok(document.html(&recording.film))
@@ -132,7 +135,13 @@ pub(super) fn section_classes(app: &App) -> &'static str {
     }
 }
 
-/// The current page. Its ID is its number: `7`, or `advanced-7`.
+/// The ID of the current page's section is the page's number: `7`, or `advanced-7`.
+pub(super) fn section_id(state: &LessonState) -> String {
+    let (number, _) = state.page_number_and_count();
+    if state.is_advanced() { format!("advanced-{number}") } else { number.to_string() }
+}
+
+/// The current page.
 fn section(app: &mut App, recording: &mut Recording) -> Element {
     let Recording { film, clips, summaries } = recording;
     let is_summary = is_summary(app);
@@ -140,8 +149,7 @@ fn section(app: &mut App, recording: &mut Recording) -> Element {
     let clip = if has_stage { Some(clips.record(app, film)) } else { None };
 
     let state = app.lesson_state();
-    let (number, _) = state.page_number_and_count();
-    let id = if state.is_advanced() { format!("advanced-{number}") } else { number.to_string() };
+    let id = section_id(state);
     let mut section = element("section")
         .attribute("id", &id)
         .class(section_classes(app))
@@ -196,6 +204,9 @@ fn cues(app: &App) -> Option<Element> {
         parts.push(element("p").class("cue stop").prose(&stop.headline));
         // The script fills this in with the captions that follow.
         parts.push(element("p").class("cue after-stop"));
+        if app.lesson_state().page().kind == PageKind::Question {
+            parts.push(element("p").class("hint").text("Go on to see the question."));
+        }
     }
     if is_summary(app) {
         parts.push(element("p").class("totals").attribute("aria-live", "off"));

@@ -263,6 +263,25 @@ fn a_closing_page_has_no_promotion_and_only_a_web_address_gets_a_qr_code() {
 }
 
 #[test]
+fn the_appendix_links_to_each_of_its_chapters_and_back_to_the_last_page_of_the_lesson() {
+    let slide = json!({ "screen": "text", "title": "Hello" });
+    let chapters = json!([
+        { "title": "Main", "beats": [slide, slide] },
+        { "title": "Why <b>?", "advanced": true, "beats": [slide, slide] },
+        { "title": "How?", "advanced": true, "beats": [slide] },
+    ]);
+    let file = json!({ "title": "My talk", "about": "A test.", "chapters": chapters });
+
+    let page = Page::of_lesson(&LessonState::of_talk(Talk::from_json(&file.to_string()).expect("a lesson")));
+
+    let navigation = between(&page.html, "<nav id=\"appendix\"", "</nav>");
+    assert!(navigation.contains(r##"<a href="#2" class="return"><span>Back to the lesson<"##), "{navigation}");
+    let items = r##"<li><a href="#advanced-1">Why &lt;b&gt;?</a></li><li><a href="#advanced-3">How?</a></li>"##;
+    assert_eq!(between(navigation, "<ol>", "</ol>"), items);
+    assert!(!Page::of_beats(&json!([slide])).html.contains("<nav id=\"appendix\""));
+}
+
+#[test]
 fn the_recipe_has_its_steps_and_their_numbers_on_the_code() {
     let section =
         LESSON.sections().into_iter().find(|section| section.contains("steps decisions")).expect("the recipe");
