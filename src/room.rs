@@ -10,7 +10,7 @@
 //!
 //! A *device* is one browser, identified by a random session cookie. The audience may vote twice on a question, and
 //! each time is a *round* with its own number. A device has one vote per round, which it can change until the round
-//! closes.
+//! closes. Its votes can arrive out of order, so each has a *sequence number*, which is higher for a later tap.
 //!
 //! Storage is bounded, new voters are rate-limited per IP address, and forwarding headers are ignored.
 

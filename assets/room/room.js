@@ -7,14 +7,15 @@
  * @typedef {{title: ?string, text: string[], link: ?string, code: string[], marked: number[]}} Slide
  * @typedef {{right: number, answered: number, of: number}} Score
  * @typedef {{question: ?number, wording?: string, premise?: string[], ask?: string, options?: string[], second?: boolean,
- *   mine?: ?number, quiz?: ?Position, result?: Result, slide?: Slide, lesson?: "preparing" | "ready", room?: Directions,
- *   page?: ?string, scores?: ?{before: Score, after: Score}}} State
+ *   mine?: ?number, sequence?: number, quiz?: ?Position, result?: Result, slide?: Slide, lesson?: "preparing" | "ready",
+ *   room?: Directions, page?: ?string, scores?: ?{before: Score, after: Score}}} State
  */
 
 let rendered = "";
 
 /** @param {State} state */
 function render(state) {
+  lastSequence = Math.max(lastSequence, state.sequence ?? 0);
   if (pendingVote && (pendingVote.question !== state.question || pendingVote.wording !== state.wording)) setPending(null);
   // The buttons of a question stay, even if its picture changes under a finger.
   const content = JSON.stringify(state.question === null ? state : [state.question, state.premise, state.ask, state.options, state.quiz]);
@@ -111,21 +112,24 @@ function renderQuestion(question, { wording, ask = "", options = [], second, qui
   // After a restart, a question of the lesson may have another number, or corrected words. Its `wording` stays the same.
   // The questions of a quiz differ only in their numbers.
   const words = JSON.stringify([wording, second, quiz && question]);
-  if (uncountedTap?.words !== words) uncountedTap = null;
+  if (uncountedTap?.words !== words) setUncountedTap(null);
   byId("missed").hidden = !isVoteLost || Boolean(uncountedTap);
   isVoteLost = false;
+
+  /** @param {Tap} tap */
+  const send = (tap) => {
+    setUncountedTap(tap);
+    sendVote({ question, wording, option: tap.option, sequence: tap.sequence });
+  };
   byId("ask").textContent = ask;
   byId("options").replaceChildren(...options.map((text, n) => {
     const button = document.createElement("button");
     button.type = "button";
     button.textContent = text;
-    button.addEventListener("click", () => {
-      uncountedTap = { words, option: n };
-      sendVote({ question, wording, option: n });
-    });
+    button.addEventListener("click", () => send({ words, option: n, sequence: nextSequence() }));
     return button;
   }));
-  if (uncountedTap) sendVote({ question, wording, option: uncountedTap.option });
+  if (uncountedTap) send(uncountedTap);
 }
 
 /** @param {Slide} slide A text or code page, from a room that sends no stills. */
@@ -158,11 +162,13 @@ function renderResult({ ask, options, right, mine, why }) {
   const verdict = mine === right ? "Correct!" : "Not quite.";
   const absence = isVoteLost ? "Your vote did not arrive in time." : "You did not vote.";
   setStatus(mine === null ? absence : verdict);
-  uncountedTap = null;
+  setUncountedTap(null);
   isVoteLost = false;
 }
 
 function rejoin() {
+  // The tap was meant for another workshop.
+  setUncountedTap(null);
   if (navigator.cookieEnabled) location.replace(TALK_PAGE);
   else setStatus("Voting needs cookies, which this browser blocks. You can raise your hand instead.");
 }

@@ -1,13 +1,20 @@
 // Sends this phone's vote until it is counted, or its question closes. That is safe, because a vote replaces the previous one.
+//
+// Votes can arrive out of order. So each tap gets a higher *sequence number*, and the room refuses a vote with a lower one.
 
-/** @typedef {{question: number, wording?: string, option: number}} Vote */
+/**
+ * @typedef {{question: number, wording?: string, option: number, sequence: number}} Vote
+ * @typedef {{words: string, option: number, sequence: number}} Tap `words` identifies its question.
+ */
 
 /** @type {?Vote} The latest vote, until the host's computer has answered it. */
 let pendingVote = null;
 /** Whether the latest vote missed its question. */
 let isVoteLost = false;
-/** @type {?{words: string, option: number}} The latest tap, until it is counted, or another question or an answer appears. */
-let uncountedTap = null;
+/** @type {?Tap} The latest tap, until it is counted, or another question or an answer appears. It outlasts a reload. */
+let uncountedTap = storedTap();
+/** The highest sequence number of this device, from its taps or from the room. */
+let lastSequence = uncountedTap?.sequence ?? 0;
 /** The number of votes that were answered. A poll that began before one of them is out of date. */
 let answeredVotes = 0;
 /** @type {?number | undefined} It is undefined until the buttons have been marked. */
@@ -15,6 +22,31 @@ let markedVote;
 
 /** @type {(text: string) => void} */
 const setStatus = (text) => { byId("status").textContent = text; };
+
+/** @returns {?Tap} */
+function storedTap() {
+  try {
+    return JSON.parse(sessionStorage.getItem("tap") ?? "null");
+  } catch {
+    return null;
+  }
+}
+
+/** @param {?Tap} tap */
+function setUncountedTap(tap) {
+  uncountedTap = tap;
+  try {
+    sessionStorage.setItem("tap", JSON.stringify(tap));
+  } catch {
+    // The browser refuses storage, so a reload forgets the tap.
+  }
+}
+
+/** @type {() => number} The clock puts a tap after those that this page cannot know, such as one in flight from another tab. */
+function nextSequence() {
+  lastSequence = Math.max(lastSequence + 1, Date.now());
+  return lastSequence;
+}
 
 /** @param {?number} option */
 function markVote(option) {
@@ -51,7 +83,7 @@ async function sendVote(vote) {
     answeredVotes += 1;
     isVoteLost = !response.ok;
     if (!response.ok) return setStatus(`Your vote was not counted: ${reply.said}.`);
-    uncountedTap = null;
+    setUncountedTap(null);
     markVote(vote.option);
   }
 }

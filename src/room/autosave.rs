@@ -33,7 +33,7 @@ use retryscope_screen::internal::screens::challenges::audience::Standing;
 use serde::{Deserialize, Serialize};
 
 use super::Room;
-use super::ballot::{FirstWordings, Votes};
+use super::ballot::{FirstWordings, Sequences, Votes};
 use super::gate::{DeviceId, Signer};
 
 const SAVE_INTERVAL: Duration = Duration::from_millis(250);
@@ -57,6 +57,9 @@ struct Snapshot {
     host: Checkpoint,
     cookie_key: Signer,
     votes: Votes,
+    /// A vote can be delayed for longer than a restart takes.
+    #[serde(default)]
+    sequences: Sequences,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     first_wordings: FirstWordings,
     /// Each player's open challenge and solved challenges.
@@ -257,6 +260,7 @@ impl Saver {
             host: workshop.checkpoint.clone(),
             cookie_key: state.signer,
             votes,
+            sequences: state.ballot.all_sequences(),
             first_wordings: state.ballot.first_wordings.clone(),
             players: BTreeMap::new(),
             visitors: state.ballot.visitor_count().max(workshop.joined_before_resume),

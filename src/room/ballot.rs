@@ -8,6 +8,7 @@ use std::time::Instant;
 use hyper::StatusCode;
 use retryscope_screen::internal::lesson::state::wording_hash;
 use retryscope_screen::internal::lesson::voting::Question;
+use serde::Deserialize;
 
 use super::gate::{DeviceId, Rate, TokenBucket};
 use super::server::{RATE_LIMITED, Rejection};
@@ -19,7 +20,8 @@ const DEVICES_PER_ADDRESS_MAX: usize = 1_000;
 
 const ROOM_FULL: Rejection = (StatusCode::SERVICE_UNAVAILABLE, "the room is full");
 const TOO_MANY_NEW_VOTERS: Rejection = (StatusCode::TOO_MANY_REQUESTS, "too many new voters: wait a moment");
-pub(super) const QUESTION_CLOSED: Rejection = (StatusCode::CONFLICT, "this question is not open");
+const QUESTION_CLOSED: Rejection = (StatusCode::CONFLICT, "this question is not open");
+const SUPERSEDED: Rejection = (StatusCode::CONFLICT, "this device has cast a later vote");
 const NO_OPTION: Rejection = (StatusCode::BAD_REQUEST, "there is no such answer");
 
 /// First-time voters per address.
@@ -31,6 +33,9 @@ const VOTE_RATE: Rate = Rate { burst: 10, per_second: 2 };
 
 /// The option that each device chose, by the number of the round.
 pub(super) type Votes = BTreeMap<u32, HashMap<DeviceId, usize>>;
+
+/// The highest [sequence number](super) of each device that has voted.
+pub(super) type Sequences = BTreeMap<DeviceId, u64>;
 
 /// The [wording](Ballot::wording_of) that each reworded question first had, by the number of the round.
 pub(super) type FirstWordings = BTreeMap<u32, String>;
@@ -49,12 +54,29 @@ pub(super) struct Ballot {
     visitors: HashMap<DeviceId, IpAddr>,
 }
 
+/// A vote, as a phone sends it in the body of `POST /vote`.
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Vote {
+    /// The number of the round.
+    question: u32,
+    option: usize,
+    /// If it is given, it must be the open question's. A phone resends its vote while the room restarts, and an edit of
+    /// the lesson may give the round's number to another question.
+    wording: Option<String>,
+    /// The [sequence number](super). A vote that is resent keeps it.
+    #[serde(default)]
+    sequence: u64,
+}
+
 /// A device that has voted.
 #[derive(Debug)]
 struct Voter {
     /// The address of its first vote. Addresses are not saved, so after a restart this is `None` until it votes again.
     ip: Option<IpAddr>,
     limiter: TokenBucket,
+    /// The sequence number of its latest vote.
+    sequence: u64,
 }
 
 /// The votes of one round. The host's screen reads the totals at every key press, so each vote updates them.
@@ -86,33 +108,33 @@ impl Ballot {
         first_wording.unwrap_or_else(|| wording_hash(&question.ask, &question.options))
     }
 
-    /// Records a vote, replacing the device's earlier one.
-    pub(super) fn vote(
-        &mut self,
-        device: DeviceId,
-        ip: IpAddr,
-        round_number: u32,
-        option: usize,
-        now: Instant,
-    ) -> Result<(), Rejection> {
+    /// Records a vote, replacing the device's earlier one. A vote that a later one has overtaken is refused.
+    pub(super) fn vote(&mut self, device: DeviceId, ip: IpAddr, vote: &Vote, now: Instant) -> Result<(), Rejection> {
         // An open question's `number` is the number of its current round.
         let question =
-            self.open_question.as_ref().filter(|question| question.number == round_number).ok_or(QUESTION_CLOSED)?;
-        if option >= question.options.len() {
+            self.open_question.as_ref().filter(|question| question.number == vote.question).ok_or(QUESTION_CLOSED)?;
+        if vote.wording.as_ref().is_some_and(|wording| *wording != self.wording_of(question)) {
+            return Err(QUESTION_CLOSED);
+        }
+        if vote.option >= question.options.len() {
             return Err(NO_OPTION);
+        }
+        if vote.sequence < self.sequence_of(device) {
+            return Err(SUPERSEDED);
         }
 
         if !self.voters.contains_key(&device) {
             self.admit_voter(ip, now)?;
         }
         let limiter = TokenBucket::full(VOTE_RATE, now);
-        let voter = self.voters.entry(device).or_insert(Voter { ip: None, limiter });
+        let voter = self.voters.entry(device).or_insert(Voter { ip: None, limiter, sequence: 0 });
         voter.ip.get_or_insert(ip);
         if !voter.limiter.try_take(VOTE_RATE, now) {
             return Err(RATE_LIMITED);
         }
 
-        self.rounds.entry(round_number).or_default().record(device, voter.ip, option);
+        voter.sequence = vote.sequence;
+        self.rounds.entry(vote.question).or_default().record(device, voter.ip, vote.option);
         Ok(())
     }
 
@@ -136,6 +158,11 @@ impl Ballot {
         self.rounds.get(&round_number)?.choices.get(&device).copied()
     }
 
+    /// The sequence number of the device's latest vote, or 0 if it has not voted.
+    pub(super) fn sequence_of(&self, device: DeviceId) -> u64 {
+        self.voters.get(&device).map_or(0, |voter| voter.sequence)
+    }
+
     /// The number of votes for each option.
     pub(super) fn vote_counts(&self, round_number: u32, option_count: usize) -> Vec<u16> {
         let count = |option| self.rounds.get(&round_number)?.total_by_option.get(&option).copied();
@@ -146,14 +173,20 @@ impl Ballot {
         self.rounds.iter().map(|(number, round)| (*number, round.choices.clone())).collect()
     }
 
+    pub(super) fn all_sequences(&self) -> Sequences {
+        self.voters.iter().map(|(device, voter)| (*device, voter.sequence)).collect()
+    }
+
     /// Replaces all votes and voters by those of an interrupted workshop, as far as the room has space for them.
-    pub(super) fn restore_votes(&mut self, votes: &Votes, now: Instant) {
+    pub(super) fn restore_votes(&mut self, votes: &Votes, sequences: &Sequences, now: Instant) {
         self.rounds.clear();
         self.voters.clear();
         for (number, choices) in votes {
             for (device, option) in choices {
                 if self.voters.len() < DEVICES_MAX {
-                    self.voters.insert(*device, Voter { ip: None, limiter: TokenBucket::full(VOTE_RATE, now) });
+                    let limiter = TokenBucket::full(VOTE_RATE, now);
+                    let sequence = sequences.get(device).copied().unwrap_or(0);
+                    self.voters.insert(*device, Voter { ip: None, limiter, sequence });
                 }
                 if self.voters.contains_key(device) {
                     self.rounds.entry(*number).or_default().record(*device, None, *option);
@@ -210,7 +243,9 @@ mod tests {
         let begun = Instant::now();
         let mut admitted_voters = |ip, second| {
             let now = begun + Duration::from_secs(second);
-            (0..310).filter(|_| ballot.vote(Signer::default().new_device_id(), ip, 0, 1, now).is_ok()).count()
+            (0..310)
+                .filter(|_| ballot.vote(Signer::default().new_device_id(), ip, &Vote::default(), now).is_ok())
+                .count()
         };
         assert_eq!([0, 0, 10, 11].map(|second| admitted_voters(hall, second)), [300, 0, 20, 2]);
         assert_eq!(admitted_voters(other, 11), 300, "others are not made to wait");

@@ -19,11 +19,10 @@ use hyper::{Method, Request, StatusCode};
 use parking_lot::Mutex;
 use retryscope_io::http::{self, BufferedResponse, read_body};
 use retryscope_screen::internal::lesson::voting::{Question, Reveal, Slide};
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::RoomState;
-use super::ballot::{Ballot, QUESTION_CLOSED};
+use super::ballot::{Ballot, Vote};
 use super::gate::DeviceId;
 use super::handout;
 use super::page::{FOLLOW_SCRIPT, Page};
@@ -122,6 +121,7 @@ fn question_response(room: &mut RoomState, device: Option<DeviceId>, ip: IpAddr)
 /// - `wording` [identifies the question](Ballot::wording_of), and a vote sends it back.
 /// - `premise` has the sentences that introduce the question.
 /// - `mine` is the index of the option that `device` chose.
+/// - `sequence` is the [sequence number](super) of its latest vote, above which a reloaded page continues.
 /// - `quiz` is the question's position in a quiz.
 fn open_question_json(room: &RoomState, question: &Question, device: DeviceId) -> Value {
     json!({
@@ -132,6 +132,7 @@ fn open_question_json(room: &RoomState, question: &Question, device: DeviceId) -
         "options": question.options,
         "second": question.is_second,
         "mine": room.ballot.vote_of(question.number, device),
+        "sequence": room.ballot.sequence_of(device),
         "quiz": room.quiz_numbering.position(question.number),
     })
 }
@@ -185,17 +186,6 @@ fn still_response(room: &RoomState, device: Option<DeviceId>) -> Result<Buffered
     }
 }
 
-/// The body of `POST /vote`.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Vote {
-    question: u32,
-    option: usize,
-    /// A phone resends its vote while the room restarts, and an edit of the lesson may give the number to another
-    /// question. The pages of earlier releases send no wording.
-    wording: Option<String>,
-}
-
 fn cast_vote(
     ballot: &mut Ballot,
     device: Option<DeviceId>,
@@ -208,10 +198,5 @@ fn cast_vote(
         return Err(INVALID_VOTE);
     }
     let vote: Vote = serde_json::from_slice(body).map_err(|_| INVALID_VOTE)?;
-    if vote.wording.is_some()
-        && vote.wording != ballot.open_question.as_ref().map(|question| ballot.wording_of(question))
-    {
-        return Err(QUESTION_CLOSED);
-    }
-    ballot.vote(device, ip, vote.question, vote.option, Instant::now())
+    ballot.vote(device, ip, &vote, Instant::now())
 }

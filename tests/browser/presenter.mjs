@@ -5,7 +5,7 @@ import { mkdtempSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { TIMEOUT_MS } from './browser.mjs';
+import { TIMEOUT_MS, run } from './browser.mjs';
 
 export const RIGHT = '\u001b[C';
 /** Unlike `RIGHT`, it also turns a question that `FINISH_PAGE` has left paused. */
@@ -40,7 +40,7 @@ export const freePort = () => new Promise((resolve) => {
 export async function present(what = '', givenPort = '') {
   const port = givenPort || String(await freePort());
   if (!givenPort) stateFolders.set(port, mkdtempSync(join(process.env.ROOM, 'state-')));
-  const command = `stty rows 34 cols 100; exec "${process.env.PROGRAM}" ${what} --room --port ${port}`;
+  const command = `stty rows 34 cols 100; exec "${process.env.PROGRAM}" ${what} --room --bind 127.0.0.1 --port ${port}`;
   const terminal = spawn('script', ['-qfec', command, '/dev/null'], {
     stdio: ['pipe', 'ignore', 'inherit'], cwd: process.env.ROOM, env: { ...process.env, XDG_STATE_HOME: stateFolders.get(port) },
   });
@@ -73,6 +73,15 @@ export async function turnToQuestion({ address, press }) {
     }
   }
   throw new Error('The lesson asks no question.');
+}
+
+/** @type {(form: string) => number[]} The right options, from the printed quiz. */
+export const rightOptions = (form) => [...run('quiz', '--form', form, '--answers').matchAll(/([a-d])\) .*\(right\)/g)].map(([, letter]) => 'abcd'.indexOf(letter));
+
+/** @type {(page: import('playwright-core').Page, option: number) => Promise<void>} */
+export async function vote(page, option) {
+  await page.locator('#options button').nth(option).tap();
+  await page.waitForSelector(`#options button:nth-child(${option + 1})[aria-pressed="true"]`);
 }
 
 /**

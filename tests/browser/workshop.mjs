@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TIMEOUT_MS, audit, check, phone, run, same, stageText } from './browser.mjs';
-import { DOWN, END, FINISH_PAGE, HOME, LEFT, NEXT_PAGE, RIGHT, pauseBeforeKey, present, turnToQuestion, voter } from './presenter.mjs';
+import { DOWN, END, FINISH_PAGE, HOME, LEFT, NEXT_PAGE, RIGHT, pauseBeforeKey, present, rightOptions, turnToQuestion, vote, voter } from './presenter.mjs';
 import { says, settled, tap, winLevels } from './seats.mjs';
 import { oneQuestion, twoSummaries } from './talk.mjs';
 
@@ -21,20 +21,11 @@ const menu = (part) => `m${LEFT}${DOWN.repeat(PARTS.indexOf(part))}\r`;
 /** @type {(address: string) => Promise<number>} */
 const statusOf = async (address) => (await fetch(address, { method: 'HEAD' })).status;
 
-/** @type {(form: string) => number[]} The right options, from the printed quiz. */
-const rightOptions = (form) => [...run('quiz', '--form', form, '--answers').matchAll(/([a-d])\) .*\(right\)/g)].map(([, letter]) => 'abcd'.indexOf(letter));
-
 /** @type {(page: Page, agenda: string) => Promise<void>} */
 async function followLink(page, agenda) {
   await page.goto(agenda);
   await page.getByText('Join').tap();
   await page.waitForSelector('main');
-}
-
-/** @type {(page: Page, option: number) => Promise<void>} */
-async function vote(page, option) {
-  await page.locator('#options button').nth(option).tap();
-  await page.waitForSelector(`#options button:nth-child(${option + 1})[aria-pressed="true"]`);
 }
 
 /** @type {(name: string, page: Page) => Promise<void>} */

@@ -86,6 +86,11 @@ impl Phone {
         let body = format!("{{\"question\":{question},\"option\":{option}}}");
         self.ask("POST", "/vote", "Content-Type: application/json\r\n", &body).status
     }
+
+    fn vote_in_sequence(&mut self, question: u32, option: usize, sequence: u64) -> u16 {
+        let body = serde_json::json!({ "question": question, "option": option, "sequence": sequence }).to_string();
+        self.ask("POST", "/vote", "Content-Type: application/json\r\n", &body).status
+    }
 }
 
 fn room() -> Room {
@@ -130,6 +135,25 @@ fn a_device_has_one_vote_and_can_change_it_while_the_question_is_open() {
 }
 
 #[test]
+fn the_last_tap_counts_once_in_any_order_of_arrival() {
+    let mut room = room();
+    // Each tap chooses the option with its own number. A number that appears twice is a vote that was resent.
+    let arrivals = [[0, 1, 2, 2], [0, 2, 1, 0], [1, 0, 2, 1], [1, 2, 0, 2], [2, 0, 1, 1], [2, 1, 2, 0]];
+    for (round, taps) in (0..).zip(arrivals) {
+        room.ask(Some(asked(round)));
+        let mut phone = Phone::joined(room.address());
+
+        for (index, tap) in taps.into_iter().enumerate() {
+            let is_overtaken = taps[..index].iter().any(|earlier| *earlier > tap);
+            let status = phone.vote_in_sequence(round, tap, 100 + tap as u64);
+            assert_eq!(status, if is_overtaken { 409 } else { 200 }, "{taps:?}");
+        }
+
+        assert_eq!(room.votes(round, 3), [0, 0, 1], "{taps:?}");
+    }
+}
+
+#[test]
 fn only_the_question_is_served_and_invalid_requests_are_rejected() {
     let mut room = room();
     room.ask(Some(asked(0)));
@@ -164,7 +188,7 @@ fn only_the_question_is_served_and_invalid_requests_are_rejected() {
     let mut phone = Phone::joined(room.address());
     let response: serde_json::Value = serde_json::from_str(&phone.ask("GET", "/question", "", "").body).expect("JSON");
     let names: Vec<&String> = response.as_object().expect("an object").keys().collect();
-    assert_eq!(names, ["ask", "mine", "options", "premise", "question", "quiz", "second", "wording"]);
+    assert_eq!(names, ["ask", "mine", "options", "premise", "question", "quiz", "second", "sequence", "wording"]);
 }
 
 #[test]

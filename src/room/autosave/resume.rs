@@ -233,7 +233,7 @@ fn restore(candidate: &Candidate<'_>, room: &Room, app: &mut App) -> Result<(), 
     }
 
     // Restore the votes first, because `resume_workshop` reopens the quizzes, which count their votes.
-    room.state.lock().ballot.restore_votes(&votes, Instant::now());
+    room.state.lock().ballot.restore_votes(&votes, &snapshot.sequences, Instant::now());
     if !resume_workshop(app, &host_position) {
         room.state.lock().restart_talk_and_forget_devices();
         return Err(LessonMismatch);

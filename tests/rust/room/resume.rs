@@ -261,6 +261,23 @@ fn the_page_the_scores_and_the_solved_levels_outlast_a_closed_terminal_and_a_shu
 }
 
 #[test]
+fn a_vote_that_was_overtaken_before_a_restart_is_refused_after_it() {
+    let mut host = Host::new("overtaken");
+    let mut phone = Phone::joined(host.address);
+    host.turn_to(QUIZ_BEFORE, 1);
+    let round = round_of(&state(&mut phone));
+    assert_eq!(phone.vote_in_sequence(round, 2, 8), 200);
+
+    host.end_by(Signal::TERM);
+    host.start_again();
+
+    assert_eq!(phone.vote_in_sequence(round, 1, 7), 409);
+    assert_eq!(state(&mut phone)["mine"], 2);
+    assert_eq!(state(&mut phone)["sequence"], 8);
+    assert_eq!(phone.vote_in_sequence(round, 3, 9), 200);
+}
+
+#[test]
 fn a_save_replaces_a_link_with_a_private_file_and_leaves_nothing_else() {
     let mut host = Host::new("link");
     let target = host.home.join("public.txt");

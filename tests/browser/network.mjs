@@ -1,0 +1,94 @@
+// A phone on a slow network: its votes arrive late, out of order or not at all.
+import { SMALL_PHONE, check, phone, same } from './browser.mjs';
+import { present, turnToQuestion, vote } from './presenter.mjs';
+import { oneQuestion } from './talk.mjs';
+
+/** @typedef {import('playwright-core').Page} Page */
+
+/** @type {(page: Page) => Promise<?number>} */
+const countedVote = (page) => page.evaluate(async () => (await (await fetch('/question')).json()).mine);
+
+/** @type {(page: Page, option: number) => Promise<unknown>} */
+const untilMarked = (page, option) => page.waitForSelector(`#options button:nth-child(${option + 1})[aria-pressed="true"]`);
+
+/**
+ * Taps an option, and holds back its vote and every retry of it. The result delivers that vote, and returns the status.
+ * @type {(page: Page, option: number) => Promise<() => Promise<number>>}
+ */
+async function tapAndHold(page, option) {
+  let held;
+  await page.route('**/vote', (route) => {
+    held ??= route.request().postData();
+    if (route.request().postData() !== held) return route.fallback();
+  });
+  const [request] = await Promise.all([page.waitForRequest('**/vote'), page.locator('#options button').nth(option).tap()]);
+  return async () => (await page.request.post(request.url(), { data: request.postDataJSON() })).status();
+}
+
+/** @type {(name: string, page: Page, deliverFirst: () => Promise<number>, last: number) => Promise<void>} */
+async function checkLastTapCounts(name, page, deliverFirst, last) {
+  same(`${name}: the first vote is refused`, await deliverFirst(), 409);
+  same(`${name}: the last tap counts`, await countedVote(page), last);
+}
+
+/** @type {(name: string, page: Page) => Promise<void>} */
+async function checkWarningIsClear(name, page) {
+  const [warning, heading] = await Promise.all(['.toast:visible', '#ask'].map((part) => page.locator(part).boundingBox()));
+  check(`${name} is in view, below the question`, warning.y >= heading.y + heading.height && warning.y + warning.height <= SMALL_PHONE.height, { warning, heading });
+}
+
+export async function slowNetwork() {
+  const lesson = `--lesson "${oneQuestion('How many?')}"`;
+  let host = await present(lesson);
+  const { port } = new URL(host.address);
+  const page = await phone(host.address, { ...SMALL_PHONE, losesHost: true, missesVote: true });
+  const restart = async () => {
+    await host.end();
+    await page.waitForSelector('#offline');
+    await checkWarningIsClear('the warning about the connection', page);
+    host = await present(lesson, port);
+    await page.waitForSelector('#offline', { state: 'hidden' });
+  };
+  try {
+    await turnToQuestion(host);
+
+    let deliver = await tapAndHold(page, 0);
+    await page.waitForSelector('#slow');
+    await checkWarningIsClear('the warning about the vote', page);
+    await vote(page, 1);
+    await checkLastTapCounts('out of order', page, deliver, 1);
+
+    deliver = await tapAndHold(page, 1);
+    await page.reload();
+    await vote(page, 0);
+    await checkLastTapCounts('with a reload between the taps', page, deliver, 0);
+
+    deliver = await tapAndHold(page, 0);
+    await vote(page, 1);
+    await restart();
+    await page.reload();
+    await checkLastTapCounts('with a restart and a reload between the arrivals', page, deliver, 1);
+
+    await page.route('**/vote', (route) => route.abort());
+    await page.locator('#options button').first().tap();
+    await page.reload();
+    await page.waitForSelector('#slow');
+    await page.unroute('**/vote');
+    await untilMarked(page, 0);
+    same('a tap that was lost before a reload is sent again', await countedVote(page), 0);
+
+    deliver = await tapAndHold(page, 0);
+    await page.addInitScript(() => { Date.now = () => 0; });
+    await page.reload();
+    await vote(page, 1);
+    await checkLastTapCounts("with the phone's clock set back", page, deliver, 1);
+
+    await page.addInitScript(() => Object.defineProperty(window, 'sessionStorage', { get() { throw new DOMException('', 'SecurityError'); } }));
+    await page.reload();
+    await vote(page, 0);
+    same('a phone without storage or a clock can change its vote', await countedVote(page), 0);
+  } finally {
+    await page.context().close();
+    await host.end();
+  }
+}
