@@ -3,7 +3,7 @@
 /**
  * @typedef {{number: number, of: number}} Position
  * @typedef {{premise: string[], ask: string, options: string[], right: number, mine: ?number, why: string,
- *   quiz: ?Position}} Result
+ *   uncounted: ?number, quiz: ?Position}} Result `uncounted` is a second vote in a quiz, which does not count.
  * @typedef {{title: ?string, text: string[], link: ?string, code: string[], marked: number[]}} Slide
  * @typedef {{right: number, answered: number, of: number}} Score
  * @typedef {{question: ?number, wording?: string, premise?: string[], ask?: string, options?: string[], second?: boolean,
@@ -148,22 +148,34 @@ function renderSlide({ title, text, link, code, marked }) {
 }
 
 /** @param {Result} result */
-function renderResult({ ask, options, right, mine, why }) {
+function renderResult(result) {
+  const { ask, options, right, mine, uncounted, why } = result;
+  /** @type {(option: number) => string} */
+  const noteOn = (option) => {
+    if (option === mine) return uncounted === null ? " (your answer)" : " (your first vote)";
+    return option === uncounted ? " (your second vote)" : "";
+  };
   byId("ask").textContent = ask;
   byId("options").replaceChildren(...options.map((text, n) => {
     const row = document.createElement("p");
     row.classList.toggle("right", n === right);
     row.classList.toggle("mine", n === mine);
-    row.textContent = `${n === right ? "\u2713" : "\u00d7"} ${text}${n === mine ? " (your answer)" : ""}`;
+    row.textContent = `${n === right ? "\u2713" : "\u00d7"} ${text}${noteOn(n)}`;
     // The feedback stands under the option that it is about.
     if (n === (mine ?? right)) row.append(Object.assign(document.createElement("span"), { textContent: why }));
     return row;
   }));
-  const verdict = mine === right ? "Correct!" : "Not quite.";
-  const absence = isVoteLost ? "Your vote did not arrive in time." : "You did not vote.";
-  setStatus(mine === null ? absence : verdict);
+  setStatus(verdictOn(result));
   setUncountedTap(null);
   isVoteLost = false;
+}
+
+/** @type {(result: Result) => string} */
+function verdictOn({ options, right, mine, uncounted }) {
+  if (mine === null && uncounted !== null) return "Only the first vote counted, and you voted only in the second round.";
+  if (mine === null) return isVoteLost ? "Your vote did not arrive in time." : "You did not vote.";
+  const verdict = mine === right ? "Correct!" : "Not quite.";
+  return uncounted === null ? verdict : `${verdict} Only your first vote counted, which was \u201c${options[mine]}\u201d.`;
 }
 
 function rejoin() {

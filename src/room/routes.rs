@@ -153,20 +153,27 @@ fn between_questions_json(room: &RoomState, device: DeviceId) -> Value {
 }
 
 /// The answer that the projector has revealed, with an explanation of the option that `device` chose.
+///
+/// `mine` is the vote that counts: in a lesson the latest, and in a quiz the first, as in its score. A quiz's second
+/// vote is `uncounted`.
 fn answer_json(room: &RoomState, reveal: &Reveal, device: DeviceId) -> Value {
-    let [first_round, second_round] = reveal.rounds;
-    let latest_vote = room.ballot.vote_of(second_round, device).or_else(|| room.ballot.vote_of(first_round, device));
+    let quiz = room.quiz_numbering.position(reveal.rounds[0]);
+    let [first_vote, second_vote] = reveal.rounds.map(|round| room.ballot.vote_of(round, device));
+    let (counted, uncounted) =
+        if quiz.is_some() { (first_vote, second_vote) } else { (second_vote.or(first_vote), None) };
+
     // A device that did not vote gets the explanation of the right answer.
-    let explained_option = reveal.options.get(latest_vote.unwrap_or(reveal.right));
+    let explained_option = reveal.options.get(counted.unwrap_or(reveal.right));
     let option_texts: Vec<&str> = reveal.options.iter().map(|option| option.text.as_str()).collect();
     json!({
         "premise": reveal.premise,
         "ask": reveal.ask,
         "options": option_texts,
         "right": reveal.right,
-        "mine": latest_vote,
+        "mine": counted,
+        "uncounted": uncounted,
         "why": explained_option.map(|option| &option.why),
-        "quiz": room.quiz_numbering.position(first_round),
+        "quiz": quiz,
     })
 }
 

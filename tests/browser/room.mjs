@@ -1,6 +1,6 @@
 // Phone voting end to end: two phones, and the lesson in a pseudo-terminal.
-import { audit, check, phone, results, same } from './browser.mjs';
-import { HOME, LEFT, NEXT_PAGE, PAGE_DOWN, RIGHT, pauseBeforeKey, present, turnToQuestion } from './presenter.mjs';
+import { SMALL_PHONE, audit, check, phone, results, same } from './browser.mjs';
+import { HOME, LEFT, NEXT_PAGE, PAGE_DOWN, RIGHT, pauseBeforeKey, present, rightOptions, turnToQuestion, vote } from './presenter.mjs';
 import { CODE, LINK, NOT_A_WEB_LINK, TITLE, ownLesson } from './talk.mjs';
 
 /** Clearing the answers resets a phone's vote, even if the same question stays open. */
@@ -75,6 +75,36 @@ async function numbered(form) {
   }
 }
 
+/** After a second round of a quiz, the answer's page says which vote counted. */
+async function secondVote() {
+  const { address, press, end } = await present('quiz --form a');
+  const [twice, late] = [await phone(address, SMALL_PHONE), await phone(address)];
+  const [right] = rightOptions('a');
+  const wrong = (right + 1) % 4;
+  try {
+    press(RIGHT);
+    await vote(twice, wrong);
+    const texts = await options(twice);
+    press('\t');
+    for (const page of [twice, late]) {
+      await page.waitForSelector('#count');
+      await vote(page, right);
+    }
+    // Six turns lead to the results, and one more to the first answer.
+    for (let turns = 0; turns < 7; turns += 1) {
+      await pauseBeforeKey();
+      press(NEXT_PAGE);
+    }
+    for (const page of [twice, late]) await page.getByText('Answer 1 of 6').waitFor();
+    same('the first vote is judged', await twice.textContent('#status'), `Not quite. Only your first vote counted, which was \u201c${texts[wrong]}\u201d.`);
+    check('the second vote is marked', (await twice.textContent('#options .right')).endsWith('(your second vote)'));
+    same('a second vote alone does not count', await late.textContent('#status'), 'Only the first vote counted, and you voted only in the second round.');
+  } finally {
+    for (const page of [twice, late]) await page.context().close();
+    end();
+  }
+}
+
 const ask = (page) => page.textContent('#ask');
 const options = (page) => page.$$eval('#options button', (all) => all.map((one) => one.textContent));
 const pressed = (page) => page.$$eval('#options button', (all) => all.findIndex((one) => one.getAttribute('aria-pressed') === 'true'));
@@ -123,6 +153,7 @@ async function slides() {
 export async function room() {
   await cleared();
   for (const form of ['a', 'b']) await numbered(form);
+  await secondVote();
   await slides();
   const { address, press, end } = await present();
   const [one, other] = [await phone(address, { theme: 'dark' }), await phone(address, { theme: 'light' })];

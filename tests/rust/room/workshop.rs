@@ -156,6 +156,27 @@ fn the_workshop_leads_from_the_first_quiz_to_the_comparison() {
 }
 
 #[test]
+fn the_answer_of_a_quiz_judges_the_first_vote_as_the_score_does() {
+    let mut room = Workshop::new(two_slides());
+    room.open(Part::QuizAfter);
+    let question = room.app.lesson_state().beat().question.clone().unwrap();
+    let wrong = (question.right + 1) % 4;
+    let first_round = room.get("/question")["question"].as_u64().unwrap().try_into().unwrap();
+    assert_eq!(room.phone.vote(first_round, wrong), 200);
+    room.press(KeyCode::Tab);
+    room.answer(&[true, false, false, false, false, false]);
+    assert_eq!(room.get("/question")["scores"]["after"]["right"], 0);
+
+    room.press(KeyCode::PageDown);
+    room.app.advance(Duration::from_secs(60));
+
+    let shown = room.get("/question");
+    assert_eq!(shown["result"]["mine"], wrong);
+    assert_eq!(shown["result"]["uncounted"], question.right);
+    assert_eq!(shown["result"]["why"], question.options[wrong].why.as_str());
+}
+
+#[test]
 fn each_part_keeps_its_own_place_and_votes() {
     let mut room = Workshop::new(two_slides());
     room.open(Part::QuizBefore);
