@@ -6,7 +6,8 @@
 //! - `workshop` adds *stills*, which are pictures of the lesson's pages, and `seats` gives each player their own
 //!   instance of the game.
 //! - `handout` offers the whole lesson as a download, once the talk has reached its summary.
-//! - `autosave` saves a workshop to disk, and resumes it after a restart.
+//! - `autosave` saves a workshop to disk, and resumes it after a restart. `ending` tracks whether it has gone on
+//!   after its second quiz.
 //!
 //! A *device* is one browser, identified by a random session cookie. The audience may vote twice on a question, and
 //! each time is a *round* with its own number. A device has one vote per round, which it can change until the round
@@ -17,6 +18,7 @@
 pub(crate) mod address;
 pub(crate) mod autosave;
 mod ballot;
+mod ending;
 mod gate;
 pub(crate) mod handout;
 mod page;
@@ -95,6 +97,12 @@ impl RoomState {
     /// `None` until the host of a workshop has opened the levels.
     fn seats(&self) -> Option<Arc<SeatSite>> {
         self.workshop.as_ref()?.seats.clone()
+    }
+
+    fn note_participation(&mut self) {
+        if let Some(workshop) = &mut self.workshop {
+            workshop.ending.note_participation();
+        }
     }
 
     /// Clears all votes and stops offering the handout. The devices stay joined.

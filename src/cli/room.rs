@@ -84,7 +84,7 @@ pub(super) fn open_resumable_workshop(
 
 /// Removes the workshop's state if the workshop is over. Otherwise it saves the state for the next start.
 pub(super) fn close_workshop(autosave: Autosave, app: &App) {
-    if is_workshop_over(app) {
+    if is_workshop_over(app) && !autosave.has_workshop_continued() {
         if let Err(error) = autosave.end_workshop() {
             let reason = cause(&error);
             warn(&format!("the next start resumes this workshop, because its state cannot be removed: {reason}"));

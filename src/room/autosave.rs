@@ -34,6 +34,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Room;
 use super::ballot::{FirstWordings, Sequences, Votes};
+use super::ending::Ending;
 use super::gate::{DeviceId, Signer};
 
 const SAVE_INTERVAL: Duration = Duration::from_millis(250);
@@ -55,6 +56,8 @@ pub(crate) struct StartOptions<'a> {
 struct Snapshot {
     /// The host's position in the workshop, such as the open page.
     host: Checkpoint,
+    #[serde(default)]
+    ending: Ending,
     cookie_key: Signer,
     votes: Votes,
     /// A vote can be delayed for longer than a restart takes.
@@ -88,6 +91,7 @@ impl Snapshot {
 
 /// The thread that saves a workshop.
 pub(crate) struct Autosave {
+    room: Room,
     /// Dropping it ends the thread.
     stop: Sender<()>,
     thread: JoinHandle<Saver>,
@@ -138,7 +142,12 @@ impl Autosave {
 
         let (stop, stopped) = mpsc::channel();
         let thread = thread::Builder::new().name("memory".to_owned()).spawn(move || saver.run(&stopped))?;
-        Ok(Self { stop, thread })
+        Ok(Self { room: room.clone(), stop, thread })
+    }
+
+    /// Whether anyone has voted or solved a level after the end of the second quiz.
+    pub(crate) fn has_workshop_continued(&self) -> bool {
+        self.room.state.lock().workshop.as_ref().is_some_and(|workshop| workshop.ending == Ending::Continued)
     }
 
     /// Saves the latest changes, for the next start to resume.
@@ -258,6 +267,7 @@ impl Saver {
 
         let mut snapshot = Snapshot {
             host: workshop.checkpoint.clone(),
+            ending: workshop.ending,
             cookie_key: state.signer,
             votes,
             sequences: state.ballot.all_sequences(),

@@ -22,7 +22,7 @@ use retryscope_screen::internal::lesson::voting::{Question, Reveal, Slide};
 use serde_json::{Value, json};
 
 use super::RoomState;
-use super::ballot::{Ballot, Vote};
+use super::ballot::Vote;
 use super::gate::DeviceId;
 use super::handout;
 use super::page::{FOLLOW_SCRIPT, Page};
@@ -67,7 +67,11 @@ impl Site for Mutex<RoomState> {
             if let Some(device) = device {
                 self.lock().ballot.note_visit(device, ip);
             }
-            return seats.respond(request, device, ip).await;
+            let response = seats.respond(request, device, ip).await;
+            if seats.take_has_new_solution() {
+                self.lock().note_participation();
+            }
+            return response;
         }
 
         let (head, body) = request.into_parts();
@@ -82,7 +86,7 @@ impl Site for Mutex<RoomState> {
             }
             (&Method::POST, "/vote") => match read_body(body, BODY_BYTES_MAX).await {
                 Ok(body) => {
-                    let result = cast_vote(&mut self.lock().ballot, device, ip, &head.headers, &body);
+                    let result = cast_vote(&mut self.lock(), device, ip, &head.headers, &body);
                     match result {
                         Ok(()) => message_response((StatusCode::OK, "counted")),
                         Err(rejection) => message_response(rejection),
@@ -118,7 +122,7 @@ fn question_response(room: &mut RoomState, device: Option<DeviceId>, ip: IpAddr)
 /// The open question, as a phone receives it. Among the fields of the JSON:
 ///
 /// - `question` is the number of the round.
-/// - `wording` [identifies the question](Ballot::wording_of), and a vote sends it back.
+/// - `wording` [identifies the question](super::ballot::Ballot::wording_of), and a vote sends it back.
 /// - `premise` has the sentences that introduce the question.
 /// - `mine` is the index of the option that `device` chose.
 /// - `sequence` is the [sequence number](super) of its latest vote, above which a reloaded page continues.
@@ -194,7 +198,7 @@ fn still_response(room: &RoomState, device: Option<DeviceId>) -> Result<Buffered
 }
 
 fn cast_vote(
-    ballot: &mut Ballot,
+    room: &mut RoomState,
     device: Option<DeviceId>,
     ip: IpAddr,
     headers: &HeaderMap,
@@ -205,5 +209,7 @@ fn cast_vote(
         return Err(INVALID_VOTE);
     }
     let vote: Vote = serde_json::from_slice(body).map_err(|_| INVALID_VOTE)?;
-    ballot.vote(device, ip, &vote, Instant::now())
+    room.ballot.vote(device, ip, &vote, Instant::now())?;
+    room.note_participation();
+    Ok(())
 }

@@ -136,6 +136,11 @@ impl SeatSite {
         self.registry.lock().restore_players(players);
     }
 
+    /// Whether anyone has solved a level, or improved a solution to par, since the last call.
+    pub(super) fn take_has_new_solution(&self) -> bool {
+        std::mem::take(&mut self.registry.lock().has_new_solution)
+    }
+
     /// The host's view of the seats. `who_can_join` is a sentence for the screen.
     pub(super) fn audience(&self, join_url: String, who_can_join: &'static str) -> Audience {
         let registry_for_standings = Arc::clone(&self.registry);

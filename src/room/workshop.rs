@@ -22,6 +22,7 @@ use retryscope_screen::internal::screens::challenges::state::Challenges;
 use serde::Serialize;
 
 use super::Room;
+use super::ending::Ending;
 use super::seats::SeatSite;
 use crate::export::page;
 
@@ -55,6 +56,7 @@ pub(super) struct WorkshopState {
     pub(super) broadcast: Broadcast,
     /// The host's position, which is saved so that the workshop can resume.
     pub(super) checkpoint: Checkpoint,
+    pub(super) ending: Ending,
     /// How many devices had joined before the workshop resumed.
     pub(super) joined_before_resume: usize,
     /// The `--bind` option of the saved workshop that was resumed.
@@ -130,11 +132,19 @@ impl WorkshopServer for RoomHandle {
         state.handout.is_withheld = broadcast.withholds_lesson;
         // Phones need the quiz's rounds to number its questions.
         state.quiz_numbering.rounds.clone_from(&broadcast.quiz_rounds);
-        state.workshop.get_or_insert_default().broadcast = broadcast;
+
+        let workshop = state.workshop.get_or_insert_default();
+        workshop.ending.follow(broadcast.second_quiz);
+        workshop.broadcast = broadcast;
     }
 
     fn save_checkpoint(&mut self, checkpoint: Checkpoint) {
-        self.room.update_workshop(|workshop| workshop.checkpoint = checkpoint);
+        self.room.update_workshop(|workshop| {
+            if checkpoint.hand_count() > workshop.checkpoint.hand_count() {
+                workshop.ending.note_participation();
+            }
+            workshop.checkpoint = checkpoint;
+        });
     }
 
     fn save_error(&self) -> Option<String> {

@@ -242,6 +242,9 @@ fn restore(candidate: &Candidate<'_>, room: &Room, app: &mut App) -> Result<(), 
     room.state.lock().signer = snapshot.cookie_key;
     room.state.lock().ballot.first_wordings = first_wordings(candidate);
     room.update_workshop(|workshop| {
+        // The file of an earlier version has no ending, although its second quiz may be at its end.
+        workshop.ending = snapshot.ending;
+        workshop.ending.follow(workshop.broadcast.second_quiz);
         workshop.joined_before_resume = snapshot.joined_count();
         workshop.bind_before_resume = snapshot.bind;
         if let Some(seats) = &workshop.seats {

@@ -50,6 +50,8 @@ pub(super) struct Registry {
     new_seat_limiter: AddressLimiter,
     /// The number of seats that have ever been opened.
     opened_count: usize,
+    /// Set whenever the mark of a seat improves.
+    pub(super) has_new_solution: bool,
     /// The latest panic of a seat, until the host has been shown it.
     panic_message: Option<String>,
 }
@@ -161,6 +163,8 @@ impl Registry {
         if let Some(seat) = self.seats.get_mut(&ticket.device).filter(|seat| seat.id == ticket.seat_id) {
             seat.is_busy = false;
             seat.work_limiter.spend(u32::try_from(work_time.as_millis()).unwrap_or(u32::MAX));
+            let earlier_mark = |index| seat.standing.marks.get(index).copied().flatten();
+            self.has_new_solution |= standing.marks.iter().enumerate().any(|(index, mark)| *mark > earlier_mark(index));
             seat.standing = standing;
         }
     }

@@ -59,6 +59,11 @@ pub struct Checkpoint {
 }
 
 impl Checkpoint {
+    /// The raised hands that the host has counted, in the lesson and in both quizzes.
+    pub fn hand_count(&self) -> usize {
+        self.quizzes.iter().flatten().chain([&self.lesson]).map(LessonCheckpoint::hand_count).sum()
+    }
+
     /// Whether `lesson` has the same number of questions as the saved lesson, each with the same number of options.
     pub fn has_same_option_counts_as(&self, lesson: &LessonState) -> bool {
         self.lesson.has_same_option_counts_as(lesson)
@@ -132,6 +137,18 @@ pub struct Broadcast {
     pub quiz_rounds: Vec<[u32; 2]>,
     /// The right answers of the first and the second quiz. `None` until the second quiz has shown its results.
     pub correct_answers: Option<[Vec<CorrectAnswer>; 2]>,
+    pub second_quiz: QuizProgress,
+}
+
+/// How far a quiz has come, whether it is open or not.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum QuizProgress {
+    /// It has shown no answer since it was started or cleared.
+    #[default]
+    BeforeAnswers,
+    InAnswers,
+    /// It is on the results that follow its last answer.
+    AtEnd,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]

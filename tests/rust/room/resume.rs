@@ -1,6 +1,7 @@
 //! The real program is ended in the middle of a workshop, and started again with the same command.
 
 mod edits;
+mod ending;
 mod sequences;
 mod upgrades;
 

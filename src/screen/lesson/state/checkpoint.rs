@@ -64,6 +64,11 @@ impl LessonCheckpoint {
         self.polls.iter().take_while(|poll| poll.is_closed).count()
     }
 
+    /// The raised hands on all questions.
+    pub(crate) fn hand_count(&self) -> usize {
+        (0..self.polls.len()).map(|index| self.hands_on_question(index)).sum()
+    }
+
     /// The raised hands of both rounds.
     pub(super) fn hands_on_question(&self, index: usize) -> usize {
         let hands = self.polls.get(index).into_iter().flat_map(|poll| poll.hands.iter().flatten());
