@@ -10,15 +10,15 @@
 mod digests;
 
 use std::collections::BTreeMap;
-use std::hash::{BuildHasher as _, RandomState};
 
 use serde_json::Value;
+use uuid::Uuid;
 
 pub(super) use self::digests::digest;
 use self::digests::{arguments_digest, encoded_answer_digests, identity_digest};
 use super::decision::{NewRequest, ReplayForm};
 use super::options::Options;
-use super::record::{Timestamp, now};
+use super::record::Timestamp;
 use super::tools::{KeyArgument, SyntheticResultShape, Tool};
 use crate::evidence::reader;
 use crate::mcp::message::Message;
@@ -154,23 +154,22 @@ fn non_empty_argument<'a>(arguments: &BTreeMap<String, &'a str>, name: &str) -> 
 
 /// A version 4 UUID (RFC 9562) as JSON, unless the schema needs something shorter or a number.
 fn generate_key(argument: &KeyArgument) -> String {
-    const UUID_LENGTH: usize = 36;
     if argument.is_integer {
         // A JavaScript server reads at most 53 bits exactly, so 10 of the 63 bits are dropped.
         return (random_i64() >> 10).to_string();
     }
-    let hex = digest(&format!("{} {}", random_i64(), random_i64()));
-    // The quotes make the text a JSON string.
-    match argument.length_max {
-        Some(length) if length < UUID_LENGTH => format!("\"{hex:.length$}\""),
-        // The fixed digits 4 and 8 are the UUID's version and variant.
-        _ => format!("\"{}-{}-4{}-8{}-{}\"", &hex[..8], &hex[8..12], &hex[13..16], &hex[17..20], &hex[20..]),
-    }
+    let uuid = Uuid::new_v4().to_string();
+    let key = match argument.length_max {
+        // The hash spreads the UUID's random bits over all digits of the shorter key.
+        Some(length) if length < uuid.len() => format!("{:.length$}", digest(&uuid)),
+        _ => uuid,
+    };
+    Value::String(key).to_string()
 }
 
-/// 63 random bits. The standard library seeds its hashers from the OS.
+/// 63 random bits.
 pub(super) fn random_i64() -> i64 {
-    (RandomState::new().hash_one((now(), std::process::id())) >> 1).cast_signed()
+    (getrandom::u64().expect("the system has a source of randomness") >> 1).cast_signed()
 }
 
 #[cfg(test)]
