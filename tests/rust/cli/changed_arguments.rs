@@ -131,3 +131,13 @@ fn the_advice_keeps_the_account_material_and_then_passes() {
     assert_eq!(fixed["strategy"]["material"], material);
     assert_status_of_both(&fixed, 0);
 }
+
+#[test]
+fn the_fix_removes_an_account_that_only_a_retry_adds() {
+    let drift = json!({ "fromAttempt": 2, "keyFollows": false, "args": { "iban": "FR14" } });
+    let file = json!({ "strategy": { "key": "none", "drift": drift }, "fault": "lost-request" });
+
+    let fixed = recommended_scenario(&file);
+
+    assert_eq!(fixed["strategy"]["drift"], Value::Null);
+}

@@ -125,7 +125,11 @@ pub(super) fn with_fix(run: &RunSpec, steps: &[FixStep]) -> RunSpec {
         // The file's expected result describes the run before the fix.
         parts.base_scenario.expect = None;
         let before = parts.clone();
-        for step in steps {
+
+        // A new pin states `material`, after which an argument that only a retry adds would count as a rewording.
+        let (first_steps, later_steps): (Vec<&FixStep>, Vec<&FixStep>) =
+            steps.iter().partition(|step| step.client_change() == Some(ClientChange::KeepArguments));
+        for step in first_steps.into_iter().chain(later_steps) {
             step.apply(parts);
         }
         rename_changed(parts, &before);
