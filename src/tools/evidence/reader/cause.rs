@@ -40,8 +40,13 @@ fn is_in_statement(text: &str) -> bool {
     (is_stated || is_specific(text)) && !phrases.has(NoCause) && !is_ambiguous
 }
 
-/// Whether a line that starts like an error reports finished work instead, as "Error page updated" does.
+/// Whether a line that starts like an error reports finished work instead, as "Error page updated" and "Failed: 0" do.
 pub(super) fn only_confirms(line: &str) -> bool {
+    let words = line.split([' ', ':', ',', '.', ';']).filter(|word| !word.is_empty());
+    if words.take(2).map(str::to_lowercase).eq(["failed", "0"]) {
+        return true;
+    }
+
     let phrases = find_phrases(line);
     let has_one_error_word = phrases.word_ranges(ErrorOpening).eq(std::iter::once(0..1));
     let has_doubt = [Negation, Vague, NoCause, FailedTo].into_iter().any(|list| phrases.has(list));

@@ -108,6 +108,9 @@ fn a_success_that_resembles_an_error_gains_no_doubt() {
         "id,status,error",
         "Error page updated",
         "Failure notification sent",
+        "Failed: 0\nSucceeded: 5",
+        "Failed tests: none",
+        "Error rate: 0.1%",
     ] {
         assert_not_doubted(text, Unflagged);
     }
