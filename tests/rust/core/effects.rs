@@ -46,7 +46,7 @@ fn an_e_mail_is_sent_twice_and_nothing_is_charged() {
     let runs = [run];
     for table in [report::summary::text(&runs, &key_reuse), report::markdown::summary(&runs, &key_reuse)] {
         assert!(
-            table.contains("Contract our-mail-service: keys are ignored: every request is a new e-mail."),
+            table.contains("Contract our-mail-service: idempotency keys are ignored: every request is a new e-mail."),
             "{table}"
         );
     }

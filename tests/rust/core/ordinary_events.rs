@@ -75,10 +75,9 @@ fn the_ordinary_events_obey_the_bounds_which_name_them() {
 #[test]
 fn only_a_forbidden_outcome_of_an_ordinary_event_fails() {
     let file = policy(&json!({ "onReset": "fail" }), &json!("keyed"));
-    let (status, output) = run_on_file(EXPLORE, &file);
+    let (status, output) = run_on_file(&format!("{EXPLORE} --forbid duplicate"), &file);
     assert!(status == 0 && output.contains("an ordinary event: false failure. To fail on it"), "{output}");
-    let strict = json_of(&format!("{EXPLORE} --forbid false-failure"), &file);
-    assert_eq!(strict["counterexample"]["trigger"], "ordinary-event");
+    assert_eq!(json_of(EXPLORE, &file)["counterexample"]["trigger"], "ordinary-event");
 }
 
 #[test]
@@ -163,11 +162,11 @@ fn the_ci_commands_pass_the_recommended_policy_and_fail_the_faulty_one() {
 }
 
 #[test]
-fn check_warns_and_advises_unless_the_file_expects_the_harm() {
+fn check_fails_and_advises_unless_the_file_expects_the_harm() {
     let file = json!({ "strategy": { "key": "per-intent" }, "contract": "stripe-v1", "fault": "error-after" });
     let expecting = |outcome| merged(file.clone(), &json!({ "expect": { "outcome": outcome } }));
     let (status, output) = run_on_file("check", &file);
-    assert!(status == 0 && output.contains("warning"), "{output}");
+    assert!(status == 1 && output.contains("report unknown instead"), "{output}");
     assert_eq!(run_on_file("check --strict", &expecting("false-failure")).0, 0);
     let (status, output) = run_on_file("check", &expecting("right"));
     assert!(status == 1 && output.contains("Your client needs"), "{output}");

@@ -55,8 +55,14 @@ fn a_hashed_key_meets_a_reworded_retry_and_a_second_operation() {
 #[test]
 fn a_service_that_stores_its_key_apart_from_the_effect_meets_a_crash() {
     for (contract, forbid, expected) in [
-        (json!({ "recorded": "after" }), Forbid::Duplicate, Some(Trigger::ServiceCrash)),
-        (json!({ "recorded": "before", "unfinished": "success" }), FALSE_SUCCESS, Some(Trigger::ServiceCrash)),
+        // An error that is not stored separates the two as well, and the search finds that first.
+        (json!({ "recorded": "after" }), Forbid::Duplicate, Some(Trigger::Faults)),
+        (json!({ "recorded": "after", "stores": "everything" }), Forbid::Duplicate, Some(Trigger::ServiceCrash)),
+        (
+            json!({ "recorded": "before", "unfinished": "success", "stores": "everything" }),
+            FALSE_SUCCESS,
+            Some(Trigger::ServiceCrash),
+        ),
         (json!({ "recorded": "before" }), FALSE_SUCCESS, None),
         (json!({}), Forbid::Duplicate, None),
     ] {

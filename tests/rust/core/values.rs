@@ -7,6 +7,7 @@ use retryscope::model::number::{exactness, percent};
 use retryscope::model::strategy::{Backoff, Factor, Jitter};
 use retryscope::model::text::{fit, is_hidden, plain_width, width, wrap};
 use retryscope::model::{Contract, SimDuration, Text, Time};
+use retryscope_core::internal::argument_names::identifies_payment;
 use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
@@ -294,4 +295,14 @@ fn contract_summaries_are_one_short_sentence() {
     assert_eq!(briefs[0], "A known idempotency key is replayed, or refused if arguments differ; keys never expire.");
     let ignored = Contract::preset("github-create-issue").expect("a preset").brief();
     assert_eq!(ignored, "Idempotency keys are ignored, so every request is a new charge.");
+}
+
+#[test]
+fn a_payment_is_identified_in_any_spelling_but_only_by_whole_names() {
+    for name in ["amount", "amountCents", "amount_cents", "Currency", "customer", "customer_id"] {
+        assert!(identifies_payment(name), "{name}");
+    }
+    for name in ["customerNote", "description", "sentAt"] {
+        assert!(!identifies_payment(name), "{name}");
+    }
 }

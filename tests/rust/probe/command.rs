@@ -178,7 +178,10 @@ fn explore_injects_the_crash_that_the_scenario_announces() {
         let scenario = fs::read_to_string(service.dir.join("contract.json")).unwrap();
         assert_eq!(scenario.contains("crash, which explore injects by default"), has_crash, "{scenario}");
         let run = retryscope(&service, &["explore", "contract.json", "--faults=1", "--format=json"]);
-        assert_eq!(run.json()["counterexample"]["trigger"] == "service-crash", has_crash, "{run:?}");
+        let report = run.json();
+        let mut assumptions = report["assumptions"].as_array().unwrap().iter();
+        let meets_crash = assumptions.any(|it| it["name"] == "no-service-crash" && it["failed"] == true);
+        assert_eq!(meets_crash, has_crash, "{run:?}");
     }
 }
 

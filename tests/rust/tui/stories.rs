@@ -11,7 +11,7 @@ use retryscope::model::Scenario;
 use retryscope_screen::internal::app::{App, Screen};
 use retryscope_screen::internal::keys::ControlFlow;
 use retryscope_screen::internal::runs::clock;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::internal::theme::{Appearance, Theme};
 
 use crate::tui::paint::{
     SIZE, open, opened, paint, part_of_row, press, press_in_vain, press_unchecked, row, sampled, screen, selected_run,
@@ -224,13 +224,13 @@ fn any_step_pauses() {
 #[test]
 fn themes_cycle() {
     let mut app = opened();
-    let names: Vec<String> = (0..6)
+    let themes: Vec<Theme> = (0..6)
         .map(|_| {
             press(&mut app, "t");
-            format!("{:?}", app.look.theme).to_lowercase()
+            app.look.theme
         })
         .collect();
-    assert_eq!(names, ["dark", "light", "high-contrast", "mono", "default", "dark"]);
+    assert_eq!(themes, [Theme::Dark, Theme::Light, Theme::HighContrast, Theme::Mono, Theme::Default, Theme::Dark]);
 }
 
 #[test]

@@ -67,18 +67,3 @@ pub fn is_card_token(name: &str) -> bool {
 pub fn identifies_payment(name: &str) -> bool {
     PAYMENT_NAMES.contains(&normalized(name).as_str())
 }
-
-#[cfg(test)]
-mod tests {
-    use super::identifies_payment;
-
-    #[test]
-    fn a_payment_is_identified_in_any_spelling_but_only_by_whole_names() {
-        for name in ["amount", "amountCents", "amount_cents", "Currency", "customer", "customer_id"] {
-            assert!(identifies_payment(name), "{name}");
-        }
-        for name in ["customerNote", "description", "sentAt"] {
-            assert!(!identifies_payment(name), "{name}");
-        }
-    }
-}

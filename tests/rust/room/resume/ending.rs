@@ -117,6 +117,11 @@ fn earlier_levels_and_hands_and_a_game_that_is_not_won_let_the_next_group_start_
     open_question_of_lesson(&mut host);
     host.press("1+");
     host.wait_for("1 voted;");
+    // While the question is open, the levels would ask for a confirmation.
+    for page in ["3/7", "4/7"] {
+        host.press(FORWARD);
+        host.wait_for(page);
+    }
     open_levels(&mut host, &mut player);
     player.keys(WIN_FIRST_LEVEL);
     finish_second_quiz(&mut host, &mut player.phone);

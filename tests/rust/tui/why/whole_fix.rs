@@ -134,15 +134,19 @@ fn the_client_is_called_helpless_only_if_sending_once_does_not_help() {
 #[test]
 fn why_check_and_explore_agree_on_what_the_client_can_do() {
     let once = json!({ "key": "pinned", "keyLifetime": "0s", "onExhausted": "escalate" });
-    for (file, remark) in [
-        (json!({ "strategy": "pinned-key", "fault": "service-crash", "contract": { "recorded": "after" } }), CAN_AVOID),
-        (json!({ "strategy": once, "fault": "redelivery", "contract": { "keys": "ignored" } }), CANNOT_FIX),
+    let resending = json!({ "key": "pinned", "keyLifetime": "5m", "onExhausted": "escalate" });
+    let late_resend = json!([{ "call": 1, "response": "lose" }, { "call": 2, "request": { "delay": "30m" } }]);
+    let forgets_key = json!({ "strategy": resending, "fault": late_resend, "contract": { "retention": "10m" } });
+    let ignores_keys = json!({ "strategy": once, "fault": "redelivery", "contract": { "keys": "ignored" } });
+    for (file, explore, remark) in [
+        (forgets_key, "explore --calls 2 --faults 2 --no-copies", CAN_AVOID),
+        (ignores_keys, "explore --calls 2 --faults 1", CANNOT_FIX),
     ] {
         let run = read(&file).simulate().expect("a short run");
 
         let said = Why::new(&run, run.end()).said.expect("a fix");
 
-        for text in [said, run_on_file("check", &file).1, run_on_file("explore --calls 2 --faults 1", &file).1] {
+        for text in [said, run_on_file("check", &file).1, run_on_file(explore, &file).1] {
             assert_eq!(remark_on_service(&text), Some(remark), "{text}");
         }
     }
@@ -152,13 +156,19 @@ fn why_check_and_explore_agree_on_what_the_client_can_do() {
 fn the_default_lifetime_is_a_needed_step_after_a_late_restart() {
     let crash = json!({ "at": "3s", "resumeAfter": "25h", "key": "kept", "progress": "lost" });
     let strategy = json!({ "key": "per-intent", "crash": crash });
-    // The second service keeps its keys forever, but loses this one in its own crash.
-    for (contract, fault) in [(json!("stripe-v1"), "none"), (json!({ "recorded": "after" }), "service-crash")] {
-        let fix =
-            fix::find(&read(&json!({ "strategy": strategy, "contract": contract, "fault": fault }))).expect("a fix");
+    let fix = fix::find(&read(&json!({ "strategy": strategy, "contract": "stripe-v1", "fault": "none" })));
 
-        assert!(fix.describe(&[StepRole::Needed]).contains("State the key lifetime: after 23 h,"), "{fix:?}");
-    }
+    let fix = fix.expect("a fix");
+    assert!(fix.describe(&[StepRole::Needed]).contains("State the key lifetime: after 23 h,"), "{fix:?}");
+}
+
+#[test]
+fn sending_once_is_a_needed_step_if_the_service_can_lose_a_key() {
+    let file = json!({ "strategy": "pinned-key", "fault": "service-crash", "contract": { "recorded": "after" } });
+
+    let fix = fix::find(&read(&file)).expect("a fix");
+
+    assert!(fix.describe(&[StepRole::Needed]).starts_with("Send once"), "{fix:?}");
 }
 
 #[test]
