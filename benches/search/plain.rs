@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap};
 
 use retryscope::model::fault::{MessageDelivery, RequestDelivery};
-use retryscope::model::strategy::{KeyPolicy, OnExhausted, Reaction, Verify};
+use retryscope::model::strategy::{KeySource, OnExhausted, Reaction, Verify};
 use retryscope::model::{Scenario, key};
 use retryscope::sim::simulate;
 use retryscope::trace::Report;
@@ -74,8 +74,8 @@ impl World<'_> {
         let strategy = &self.scenario.strategy;
         let task = &self.scenario.task;
         let key = match strategy.key {
-            KeyPolicy::PerAttempt => Some(format!("{}-retry{call}", task.id)),
-            KeyPolicy::PerIntent => Some(key::intent_key(&task.id, &task.tool, &task.args.to_value())),
+            KeySource::PerAttempt => Some(format!("{}-retry{call}", task.id)),
+            KeySource::PerIntent => Some(key::intent_key(&task.id, &task.tool, &task.args.to_value())),
             _ => None,
         };
         let latency = self.scenario.network.latency.as_ms();

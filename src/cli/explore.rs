@@ -25,7 +25,7 @@ use retryscope_core::search::{Bounds, Delays, FaultKind, Forbid, table};
 use super::interrupt::INTERRUPTED;
 use super::output::{EXIT_BAD_INPUT, EXIT_FAILED, EXIT_OK, Failure, print, warn};
 use super::output_file::OutputFile;
-use super::presets::{preset_parser, spec_from_presets, strategy_parser};
+use super::presets::{preset_parser, spec_from_presets};
 use super::values::CiFormat;
 use super::{input, interrupt, progress};
 
@@ -41,7 +41,7 @@ pub(super) struct ExploreArgs {
     /// Retry strategy [default: verify-then-retry]
     ///
     /// The preset guard is a client that looks for a matching effect before it retries. It is not the guard command.
-    #[arg(long, value_name = "STRATEGY", value_parser = strategy_parser())]
+    #[arg(long, value_name = "STRATEGY", value_parser = preset_parser::<Strategy>())]
     pub(super) strategy: Option<Strategy>,
     /// Service contract [default: keyed]
     #[arg(long, value_name = "CONTRACT", value_parser = preset_parser::<Contract>())]

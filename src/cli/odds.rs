@@ -16,7 +16,7 @@ use retryscope_core::search::odds::USUAL_CUT as UNLIKELY_BELOW;
 
 use super::interrupt::INTERRUPTED;
 use super::output::{EXIT_OK, Failure, print};
-use super::presets::{preset_parser, spec_from_presets, strategy_parser};
+use super::presets::{preset_parser, spec_from_presets};
 use super::progress::Progress;
 use super::values::Format;
 use super::{input, interrupt, progress};
@@ -27,7 +27,7 @@ pub(super) struct OddsArgs {
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "contract", "scenario"])]
     pub(super) file: Option<PathBuf>,
     /// Strategies to compare [default: the four main presets]
-    #[arg(long, value_name = "STRATEGY", value_delimiter = ',', value_parser = strategy_parser())]
+    #[arg(long, value_name = "STRATEGY", value_delimiter = ',', value_parser = preset_parser::<Strategy>())]
     pub(super) strategy: Vec<Strategy>,
     /// Service contract [default: keyed]
     #[arg(long, value_name = "CONTRACT", value_parser = preset_parser::<Contract>())]

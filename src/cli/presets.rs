@@ -1,7 +1,7 @@
 //! Parses the names of presets, such as `lost-ack`.
 
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
-use retryscope_core::internal::spec::{Policy, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::by_name::Preset;
 use retryscope_core::model::{Contract, Fault, Scenario, Strategy};
 
@@ -15,15 +15,6 @@ pub(super) fn preset_parser<T: Preset + Clone + Send + Sync>() -> impl TypedValu
 fn with_help(name: &'static str) -> PossibleValue {
     let value = PossibleValue::new(name);
     if name == "pinned-intent-key" { value.help("An older form without a record; use pinned-key") } else { value }
-}
-
-/// Accepts every strategy, including `pinned-key` and `hashed-key`.
-///
-/// Those two names are presets of `Policy`, which is a `Strategy` plus its kind of key. The public option structs must
-/// keep holding a `Strategy`, so the kind of key is dropped here. The strategy keeps its unique name, such as
-/// "hashed-key", so `RunSpec::from_command_line` can find the preset again, and restore its kind of key.
-pub(super) fn strategy_parser() -> impl TypedValueParser<Value = Strategy> {
-    preset_parser::<Policy>().map(|policy| policy.strategy)
 }
 
 /// Unlike [`preset_parser`], this only checks the name, because `all` is not one preset. [`distinct_presets`] resolves

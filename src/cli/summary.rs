@@ -115,11 +115,12 @@ fn column_specs(selected: &SetOptions, template: &RunSpec, pinned_intent_key: Pi
         .strategies()
         .iter()
         .map(|strategy| match pinned_intent_key {
-            PinnedIntentKey::WithoutRecord => template.with_strategy_and_its_key(strategy),
+            PinnedIntentKey::WithoutRecord => template.with_strategy(strategy),
             PinnedIntentKey::WithRecord => template.with_strategy_adding_record(strategy),
         })
         .collect();
-    let is_own_strategy_selected = columns.iter().any(|column| column.policy() == template.policy());
+    let is_own_strategy_selected =
+        columns.iter().any(|column| column.base_scenario().strategy == template.base_scenario().strategy);
     if !is_own_strategy_selected {
         columns.push(template);
     }

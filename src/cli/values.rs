@@ -6,14 +6,14 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
-use retryscope_core::internal::spec::{Policy, RunSpec, SpecParts};
+use retryscope_core::internal::spec::{RunSpec, SpecParts};
 use retryscope_core::model::by_name::Preset;
 use retryscope_core::model::{Contract, Fault, Scenario, Strategy};
 use retryscope_core::trace::Trace;
 use retryscope_screen::internal::theme::Theme;
 
 use super::input::{self, Kind};
-use super::presets::{distinct_presets, preset_or_all_parser, preset_parser, spec_from_presets, strategy_parser};
+use super::presets::{distinct_presets, preset_or_all_parser, preset_parser, spec_from_presets};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Format {
@@ -58,7 +58,7 @@ pub struct SetOptions {
     /// Strategies to compare, or all [default: the main four]
     ///
     /// The value "all" leaves out pinned-key and hashed-key.
-    #[arg(long, value_name = "STRATEGY,...", value_delimiter = ',', value_parser = preset_or_all_parser::<Policy>())]
+    #[arg(long, value_name = "STRATEGY,...", value_delimiter = ',', value_parser = preset_or_all_parser::<Strategy>())]
     pub strategies: Vec<String>,
     /// Faults to compare, or all [default: the main four]
     #[arg(long, value_name = "FAULT,...", value_delimiter = ',', value_parser = preset_or_all_parser::<Fault>())]
@@ -71,7 +71,7 @@ pub struct Which {
     #[arg(value_name = "FILE", conflicts_with_all = ["strategy", "fault", "contract", "scenario", "open"])]
     pub file: Option<PathBuf>,
     /// Retry strategy [default: verify-then-retry]
-    #[arg(long, value_name = "STRATEGY", value_parser = strategy_parser())]
+    #[arg(long, value_name = "STRATEGY", value_parser = preset_parser::<Strategy>())]
     pub strategy: Option<Strategy>,
     /// Fault to inject [default: late-commit]
     #[arg(long, value_name = "FAULT", value_parser = preset_parser::<Fault>())]
@@ -118,7 +118,7 @@ impl Which {
         }
         let spec = self.spec_from_presets()?;
         // This is true for both presets. `pinned-key` has a record already, so pinning it again does no harm.
-        let is_pinned_preset = Policy::is_pinned_key_preset(&spec.base_scenario().strategy);
+        let is_pinned_preset = spec.base_scenario().strategy.is_pinned_key_preset();
         let spec = if is_pinned_preset { spec.edited(SpecParts::pin_key) } else { spec };
         spec.simulate().map_err(|error| error.to_string())
     }
@@ -136,11 +136,9 @@ impl SetOptions {
             let main_four = Strategy::presets();
             return main_four.to_vec();
         }
-        // For compatibility, `all` means every preset except the newer `pinned-key` and `hashed-key`.
-        let names_selected_by_all = Strategy::names();
-        let policies: Vec<Policy> = distinct_presets(&self.strategies, &names_selected_by_all);
-        // This drops the kind of key, which is restored later: see `strategy_parser`.
-        policies.into_iter().map(|policy| policy.strategy).collect()
+
+        let names_selected_by_all: Vec<&str> = Strategy::plain_presets().map(Strategy::name).collect();
+        distinct_presets(&self.strategies, &names_selected_by_all)
     }
 
     /// The selected faults without duplicates, or the main four.

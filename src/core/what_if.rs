@@ -152,7 +152,7 @@ fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), NoRunRe
 
     if let Circumstance::Rewording(_) = circumstance {
         let knows_key_after_rewording =
-            run.agents().all(|agent| changed.key_source_of(agent).is_known_after_rewording(run.strategy_of(agent)));
+            run.agents().all(|agent| changed.strategy_of(agent).is_key_known_after_rewording());
         if !knows_key_after_rewording {
             return Err(NoRunReason::KeyUnknownAfterRewording);
         }

@@ -8,7 +8,8 @@ use super::questionnaire::{
 };
 use super::{Answer, Question, default_scenario};
 use crate::model::contract::Retention;
-use crate::model::spec::{KeySource, RunSpec};
+use crate::model::spec::RunSpec;
+use crate::model::strategy::KeySource;
 use crate::model::{Contract, Text};
 use crate::recipe::vendor::{self, Vendor};
 
@@ -77,7 +78,7 @@ impl GivenAnswers {
             && settings.contract.stores_keys();
         answered.edited(|parts| {
             if sdk_makes_key {
-                parts.set_key_source(KeySource::PerAttempt);
+                parts.base_scenario.strategy.key = KeySource::PerAttempt;
             }
             if self.lacks_retention(&settings.contract) {
                 let contract = &mut parts.base_scenario.contract;

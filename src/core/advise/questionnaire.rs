@@ -23,7 +23,7 @@ use crate::model::by_name::Preset;
 use crate::model::contract::{Keys, ReadPath};
 use crate::model::number::counted;
 use crate::model::spec::RunSpec;
-use crate::model::strategy::{KeyPolicy, OnExhausted, Survival, Verify};
+use crate::model::strategy::{KeySource, OnExhausted, Survival, Verify};
 use crate::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, Task, Text, json};
 use crate::recipe::vendor;
 pub use spec::{
@@ -131,7 +131,7 @@ impl Question {
         let strategy = &scenario.strategy;
         let effect = scenario.task.effect();
         match self.id.as_str() {
-            CLIENT_KEY if strategy.key == KeyPolicy::AfterFirst => "a key on retries only".to_owned(),
+            CLIENT_KEY if strategy.key == KeySource::AfterFirst => "a key on retries only".to_owned(),
             ATTEMPTS => {
                 let last_resort = match strategy.on_exhausted {
                     OnExhausted::Failed => "report failed",
@@ -264,8 +264,8 @@ pub fn is_same_service(one: &Contract, other: &Contract) -> bool {
 
 /// The name of the preset that equals `strategy` apart from its name, or `otherwise`.
 pub(super) fn preset_name_or(strategy: &Strategy, otherwise: &str) -> Text {
-    let preset =
-        Strategy::known().iter().find(|preset| **preset == Strategy { name: preset.name.clone(), ..strategy.clone() });
+    let preset = Strategy::plain_presets()
+        .find(|preset| preset.is_variant_of(&Strategy { name: preset.name.clone(), ..strategy.clone() }));
     Text::new(preset.map_or(otherwise, Preset::name))
 }
 
@@ -300,7 +300,7 @@ fn restart_text(scenario: &Scenario) -> String {
 /// Describes a `per-intent` key whose retries change the arguments, for example from $49 to $99. `None` for any other
 /// client.
 fn key_with_drift_text(strategy: &Strategy) -> Option<&'static str> {
-    if strategy.key != KeyPolicy::PerIntent {
+    if strategy.key != KeySource::PerIntent {
         return None;
     }
     let drift = strategy.drift.as_ref()?;

@@ -5,7 +5,7 @@ use crate::model::Scenario;
 use crate::model::contract::Keys;
 use crate::model::kind::words;
 use crate::model::spec::{HasSpec as _, RunSpec};
-use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, Survival, Verify};
+use crate::model::strategy::{Attempts, KeySource, OnExhausted, Reaction, Survival, Verify};
 use crate::recipe::fix::{SendOnceReason, guessed_retention_warning};
 use crate::recipe::vendor;
 use crate::search::assumption::{PERSON_MUST_WAIT_SENTENCE, if_clause_suffix};
@@ -162,10 +162,10 @@ impl SpecAdvice {
 pub(super) fn why_it_never_completes(run: &RunSpec, check: &SweepResult) -> Option<String> {
     let outcome = check.never_works?;
     let Scenario { contract, strategy, .. }: &Scenario = run.settings();
-    if check.does_nothing && contract.keys == Keys::Required && strategy.key == KeyPolicy::None {
+    if check.does_nothing && contract.keys == Keys::Required && strategy.key == KeySource::None {
         return Some("The service requires a key, and your client sends none.".to_owned());
     }
-    if check.does_nothing && contract.keys == Keys::Refused && strategy.key != KeyPolicy::None {
+    if check.does_nothing && contract.keys == Keys::Refused && strategy.key != KeySource::None {
         return Some("The service rejects keys, and your client sends one.".to_owned());
     }
 

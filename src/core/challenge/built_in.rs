@@ -6,7 +6,8 @@ use super::spec::ChallengeSpec;
 use crate::lesson::retelling::retell_for_effect;
 use crate::model::Task;
 use crate::model::gallery::files;
-use crate::model::spec::{KeySource, RunSpec, SpecParts};
+use crate::model::spec::{RunSpec, SpecParts};
+use crate::model::strategy::KeySource;
 
 /// The name and the JSON text of each file.
 const FILES: [(&str, &str); 14] = files! { "challenges":

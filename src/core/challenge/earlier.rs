@@ -69,7 +69,7 @@ fn with_reworded_retry(spec: &RunSpec, strategy: &Strategy, rewording: Circumsta
 
     // Read a plain `per-intent` key as pinned. It does not say whether the key changes with the words, so a rewording
     // could not be simulated otherwise. Any other strategy, including one without a key, stays as it is.
-    let is_ambiguous_per_intent_key = !reworded.key_source().is_known_after_rewording(strategy);
+    let is_ambiguous_per_intent_key = !strategy.is_key_known_after_rewording();
     if is_ambiguous_per_intent_key { reworded.edited(SpecParts::pin_key) } else { reworded }
 }
 

@@ -12,7 +12,8 @@ use rayon::prelude::*;
 use super::spec::ChallengeSpec;
 use super::{Kind, Score};
 use crate::model::circumstance::Circumstance;
-use crate::model::spec::{KeySource, Policy, RunSpec};
+use crate::model::spec::RunSpec;
+use crate::model::strategy::KeySource;
 use crate::model::{FaultPlan, SimDuration, Task};
 use crate::search::bounds::{Bounds, Delays};
 use crate::search::fix::{SweepResult, SweepUntil, candidates, is_wrong, run_plans};
@@ -215,7 +216,7 @@ impl ChallengeSpec {
 
         let mut specs = Vec::new();
         for strategy in candidates(initial_run.base_scenario()) {
-            let unpinned = initial_run.edited(|parts| parts.set_policy(Policy::from_strategy(strategy)));
+            let unpinned = initial_run.edited(|parts| parts.base_scenario.strategy = strategy);
             // Pinning affects only a `PerIntent` key. For example, a variant without a key stays as it is.
             let spec = if may_pin_keys { unpinned.with_pinned_key() } else { unpinned };
             specs.extend(self.rules.key_lifetimes.iter().filter_map(|lifetime| with_lifetime(&spec, *lifetime)));
@@ -237,5 +238,5 @@ impl ChallengeSpec {
 fn with_lifetime(spec: &RunSpec, key_lifetime: SimDuration) -> Option<RunSpec> {
     let mut options = spec.key_source().pin_options()?.clone();
     options.key_lifetime = key_lifetime;
-    Some(spec.edited(|parts| parts.set_key_source(KeySource::Pinned(options))))
+    Some(spec.edited(|parts| parts.base_scenario.strategy.key = KeySource::Pinned(options)))
 }

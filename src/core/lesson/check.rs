@@ -24,7 +24,6 @@ use super::{
     BeatStaging, Chapter, Finding, Lesson, MarkedRun, ResolvedBeat, Staging, Talk, earlier, paragraph, template,
 };
 use crate::model::by_name::Preset as _;
-use crate::model::spec::Policy;
 use crate::model::{Fault, Strategy, Task, Text, json};
 use runs::{InheritedRun, RunIndex, SimulatedRun};
 use stop::PlayingPage;
@@ -296,15 +295,15 @@ impl Resolver {
 
     fn check_marked_strategy(&mut self, path: String, name: &str, run: RunIndex) {
         let [naive, verifying, per_attempt, _older_pinned_key] = Strategy::presets();
-        let pinned_key = &Policy::pinned_key_preset().strategy;
+        let pinned_key = Strategy::pinned_key_preset();
         let beat_strategy = &self.runs[run].spec.base_scenario().strategy;
         let shown = [&naive, &verifying, &per_attempt, pinned_key, beat_strategy];
-        if shown.iter().any(|strategy| Policy::name_selects_column(name, strategy)) {
+        if shown.iter().any(|strategy| strategy.is_column_named(name)) {
             return;
         }
 
         let finding = not_shown(path, name, &shown.map(Strategy::name));
-        let is_preset = Policy::named(name).is_some();
+        let is_preset = Strategy::named(name).is_some();
         if is_preset {
             self.ineffective_marks.push(finding);
         } else {

@@ -7,8 +7,9 @@
 
 use super::BeatStaging;
 use crate::model::circumstance::{Circumstance, Rewording};
+use crate::model::spec::RunSpec;
 use crate::model::spec::conversion::rewording_in;
-use crate::model::spec::{KeySource, Policy, RunSpec};
+use crate::model::strategy::KeySource;
 use crate::model::{Scenario, Text};
 
 pub(super) fn upgrade_imitated_pins(beats: &mut [BeatStaging]) {
@@ -44,8 +45,7 @@ fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
     // the model's retry, or the strategy is a preset such as `pinned-intent-key`.
     let resends_same_request = *run.key_source() == KeySource::PerIntent && scenario.strategy.drift.is_none();
     let has_retry_caption = captions.len() > 1;
-    let imitates_pinned_key =
-        resends_same_request && (has_retry_caption || Policy::is_pinned_key_preset(&scenario.strategy));
+    let imitates_pinned_key = resends_same_request && (has_retry_caption || scenario.strategy.is_pinned_key_preset());
     if !imitates_pinned_key {
         return;
     }

@@ -38,6 +38,11 @@ pub trait Preset: Clone + PartialEq + 'static {
     fn known_as(&self) -> Option<&'static str> {
         Self::known().iter().find(|preset| *preset == self).map(Self::name)
     }
+
+    /// Whether this value has a preset's name, but other contents.
+    fn is_changed_preset(&self) -> bool {
+        Self::named(self.name()).is_some_and(|preset| preset != *self)
+    }
 }
 
 /// Parses an embedded preset file, which uses the same format as users' files.

@@ -1,20 +1,4 @@
-//! The complete input of a run: a [`Scenario`], plus how each harness makes its key, and the circumstances.
-//!
-//! `Scenario` is released API, so it cannot gain fields for those, and a [`RunSpec`] wraps it instead. For example,
-//! this file pins the key and restarts the agent:
-//!
-//! ```json
-//! { "strategy": { "key": "pinned" }, "fault": "lost-ack", "whatIf": ["agent-restarts"] }
-//! ```
-//!
-//! A spec has two views of its scenario:
-//!
-//! | View | Is | In the example |
-//! |---|---|---|
-//! | [`RunSpec::base_scenario`] | The scenario as its file states it, without `whatIf` | The strategy has no `crash`. |
-//! | [`RunSpec::settings`] | That scenario with the circumstances applied | The strategy has a `crash`. |
-//!
-//! Neither view can say that the key is pinned, so always simulate the spec itself.
+//! The complete input of a run: a [`Scenario`] and its circumstances.
 
 mod check;
 pub(crate) mod conversion;
@@ -23,7 +7,7 @@ pub(crate) mod file;
 mod inlining;
 mod parts;
 mod pin;
-mod policy;
+
 mod presets;
 #[cfg(feature = "schema")]
 pub(crate) mod schema;
@@ -35,9 +19,9 @@ pub use describe::SetupDescription;
 pub(crate) use inlining::rename_changed_presets;
 pub use parts::SpecParts;
 pub use pin::PinOptions;
-pub use policy::{KeySource, Policy};
 
 use super::circumstance::{Circumstance, Rewording};
+use super::strategy::KeySource;
 use super::{AgentId, Fault, Scenario, SimDuration, Strategy};
 
 /// A scenario, the source of each agent's key, and the circumstances. Cloning is cheap.
@@ -75,18 +59,18 @@ pub trait HasSpec {
 impl RunSpec {
     /// A spec with this scenario, and nothing else. To vary a run, use [`RunSpec::edited`].
     pub fn from_scenario(scenario: impl Into<Arc<Scenario>>) -> Self {
-        Self { settings: EffectiveSettings(scenario.into()), parts: None }
+        let scenario = scenario.into();
+        let parts =
+            (!scenario.has_plain_keys()).then(|| Arc::new(SpecParts::from_scenario(Scenario::clone(&scenario))));
+        Self { settings: EffectiveSettings(scenario), parts }
     }
 
     /// Derives the settings from parts that were just read or edited.
     fn of_parts(mut parts: SpecParts) -> Self {
-        // An agent keeps its pinned or hashed key even if an edit has given it another strategy. The key is dropped
-        // only if the agent is gone, or now shares the first agent's strategy.
-        parts.reapply_keys_to_strategies();
         // The preset `pinned-intent-key` needs a record once the model rewords, to resend its first arguments.
         parts.upgrade_pinned_intent_key_if_reworded();
 
-        if parts.is_bare_scenario() {
+        if parts.circumstances.is_empty() {
             return Self::from_scenario(parts.base_scenario);
         }
         let settings = parts.apply_circumstances().scenario;
@@ -130,23 +114,20 @@ impl RunSpec {
         self.parts.is_none()
     }
 
-    /// The first agent's strategy without the circumstances, and its key.
-    pub fn policy(&self) -> Policy {
-        Policy { strategy: self.base_scenario().strategy.clone(), key: self.key_source().clone() }
-    }
-
     /// Where the first agent gets its key.
     pub fn key_source(&self) -> &KeySource {
-        self.key_source_of(AgentId::default())
+        &self.settings.strategy.key
     }
 
     /// Where an agent gets its key.
     pub fn key_source_of(&self, agent: AgentId) -> &KeySource {
-        if let Some(parts) = self.parts() {
-            return parts.key_source_of(agent.index());
-        }
+        &self.strategy_of(agent).key
+    }
+
+    /// An agent's strategy, with the circumstances applied.
+    pub fn strategy_of(&self, agent: AgentId) -> &Strategy {
         let (_, strategy, _) = self.settings.agent_settings(agent.index());
-        KeySource::of_strategy(strategy)
+        strategy
     }
 
     /// The IDs of all agents, including those that a circumstance adds.
@@ -199,6 +180,22 @@ impl RunSpec {
 }
 
 impl Scenario {
+    /// The first agent's strategy, and that of each other agent that has its own.
+    pub(crate) fn strategies(&self) -> impl Iterator<Item = &Strategy> {
+        std::iter::once(&self.strategy).chain(self.others.iter().filter_map(|other| other.strategy.as_ref()))
+    }
+
+    pub(crate) fn has_plain_keys(&self) -> bool {
+        self.strategies().all(|strategy| strategy.key.is_plain())
+    }
+
+    /// A copy with `per-intent` in place of each pinned or hashed key.
+    pub(crate) fn with_plain_keys(&self) -> Self {
+        let mut copy = self.clone();
+        copy.strategies_mut().for_each(|strategy| *strategy = strategy.with_plain_key());
+        copy
+    }
+
     /// The first agent's strategy, and that of each other agent that has its own.
     pub(crate) fn strategies_mut(&mut self) -> impl Iterator<Item = &mut Strategy> {
         let others = self.others.iter_mut().filter_map(|other| other.strategy.as_mut());

@@ -36,7 +36,7 @@ use strum::{IntoStaticStr, VariantArray};
 use crate::model::SimDuration;
 use crate::model::contract::KeyRecording;
 use crate::model::effect::Effect;
-use crate::model::spec::{HasSpec as _, KeySource, RunSpec};
+use crate::model::spec::{HasSpec as _, RunSpec};
 use crate::model::text::capital;
 use crate::search::fix::is_duplicate_or_false_report;
 use crate::trace::split::Interruption;
@@ -192,8 +192,7 @@ impl Assumption {
     pub(crate) fn harm_clause(&self, effect: &Effect) -> String {
         use AssumptionKind as Kind;
         let limit = self.time_limit.unwrap_or_default().in_words();
-        let has_hashed_key =
-            self.profiles.iter().any(|agent| matches!(agent.key_source(), KeySource::Hashed | KeySource::HashedWithId));
+        let has_hashed_key = self.profiles.iter().any(|agent| agent.strategy().hashes_arguments());
         let harm = match self.kind {
             Kind::RequestsAccepted => "the service rejects all of this client's requests",
             Kind::NoHiddenEffect => "a retry after a timeout or an error can charge again",
@@ -267,7 +266,7 @@ impl Assumption {
     /// Whether to suggest `pinned-key`: the client has one key per operation, but does not save the first arguments.
     pub(super) fn suggests_pinned_key(&self) -> bool {
         self.kind == AssumptionKind::SameArguments
-            && self.profiles.iter().any(|agent| *agent.key_source() == KeySource::PerIntent)
+            && self.profiles.iter().any(|agent| agent.strategy().repeats_intent_key())
     }
 
     pub(super) fn witnesses(&self) -> impl Iterator<Item = Witness> {

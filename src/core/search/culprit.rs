@@ -159,6 +159,5 @@ fn without_other_agents(spec: &RunSpec, agent: AgentId) -> RunSpec {
     spec.with_circumstances_inlined().edited(|parts| {
         parts.base_scenario.others.clear();
         parts.base_scenario.strategy = strategy.clone();
-        parts.set_key_source(spec.key_source_of(agent).clone());
     })
 }

@@ -63,8 +63,7 @@ pub fn plan(n: u32) -> FaultPlan {
 /// One row per preset strategy and contract, grouped by strategy.
 pub fn table() -> Vec<Row> {
     let plans: Vec<FaultPlan> = (0..PLANS).map(plan).collect();
-    let pairs: Vec<(Strategy, Contract)> = Strategy::all()
-        .into_iter()
+    let pairs: Vec<(Strategy, Contract)> = Strategy::plain_presets()
         .flat_map(|strategy| Contract::all().into_iter().map(move |contract| (strategy.clone(), contract)))
         .collect();
     pairs

@@ -17,7 +17,7 @@
 
 use super::Run;
 use super::agent::{Agent, Phase};
-use crate::model::strategy::{Crash, KeyPolicy, Survival};
+use crate::model::strategy::{Crash, KeySource, Survival};
 use crate::model::{AgentId, Time};
 use crate::trace::steps::StepKind;
 use crate::trace::{EventKind, Recorder};
@@ -40,7 +40,7 @@ impl<'a, R: Recorder> Run<'a, R> {
     pub(super) fn resume(&mut self) {
         let Some(crash) = self.current_crash() else { return };
         // A crash can lose only a `PerRun` key, which is random and held in memory.
-        let key_kept = crash.key == Survival::Kept || self.agent_spec.strategy.key != KeyPolicy::PerRun;
+        let key_kept = crash.key == Survival::Kept || self.agent_spec.strategy.key != KeySource::PerRun;
         let progress_kept = crash.progress == Survival::Kept;
         self.resume_with(key_kept, progress_kept);
     }

@@ -25,7 +25,7 @@ use super::queue::{LookupQuery, LookupResult, SentCall};
 use crate::model::contract::ReadPath;
 use crate::model::draw::Stream;
 use crate::model::participants::AgentSpec;
-use crate::model::strategy::{KeyPolicy, OnExhausted, Reaction, RetryTrigger, SuccessCache, Verify};
+use crate::model::strategy::{KeySource, OnExhausted, Reaction, RetryTrigger, SuccessCache, Verify};
 use crate::model::{SimDuration, Time};
 use crate::trace::steps::RecordState;
 use crate::trace::{EventKind, Key, MessageId, Recorder, Refusal, Report, Response};
@@ -80,8 +80,8 @@ impl<R: Recorder> Run<'_, R> {
         }
     }
 
-    /// The key of the next attempt, as the strategy's `key` field describes it. That field cannot describe the keys
-    /// `pinned` and `hashed`, which `start_attempt_with_rules` handles.
+    /// The key of the next attempt, if the strategy has a plain key. `start_attempt_with_rules` handles
+    /// pinned and hashed keys.
     #[inline]
     pub(super) fn key_of_strategy(&self) -> Option<Key> {
         let AgentSpec { strategy, args, .. } = *self.agent_spec;
@@ -91,11 +91,11 @@ impl<R: Recorder> Run<'_, R> {
             _ => Key::Intent(args),
         };
         match strategy.key {
-            KeyPolicy::None => None,
-            KeyPolicy::PerAttempt => Some(Key::Attempt(self.agent_id, agent.attempt + 1)),
-            KeyPolicy::AfterFirst if agent.remembered_attempts() == 0 => None,
-            KeyPolicy::PerIntent | KeyPolicy::AfterFirst => Some(intent),
-            KeyPolicy::PerRun => Some(Key::Run(self.agent_id, agent.key_generation)),
+            KeySource::None => None,
+            KeySource::PerAttempt => Some(Key::Attempt(self.agent_id, agent.attempt + 1)),
+            KeySource::AfterFirst if agent.remembered_attempts() == 0 => None,
+            KeySource::PerIntent | KeySource::AfterFirst | KeySource::Hashed | KeySource::Pinned(_) => Some(intent),
+            KeySource::PerRun => Some(Key::Run(self.agent_id, agent.key_generation)),
         }
     }
 

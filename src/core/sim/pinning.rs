@@ -16,7 +16,8 @@ use super::Run;
 use super::agent::Phase;
 use super::record::{AttemptResult, Invocation, OperationRecord, PendingAttempt, RecordDecision, wait_before_resend};
 use crate::model::ArgsId;
-use crate::model::spec::{KeySource, PinOptions};
+use crate::model::spec::PinOptions;
+use crate::model::strategy::KeySource;
 use crate::trace::steps::{RecordState, StepKind};
 use crate::trace::{EventKind, Key, Recorder, Refusal, Report, Response};
 

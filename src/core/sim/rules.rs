@@ -9,8 +9,7 @@ use super::Run;
 use super::agent::Phase;
 use super::record::{Invocation, OperationRecord, RecordVersion};
 use crate::model::participants::rules::RunRules;
-use crate::model::spec::KeySource;
-use crate::model::strategy::KeyPolicy;
+use crate::model::strategy::KeySource;
 use crate::model::{AgentId, Time};
 use crate::trace::steps::{HarnessStep, StepKind};
 use crate::trace::{ChargeId, EventKind, Key, KeyId, Recorder};
@@ -67,13 +66,12 @@ impl<'a, R: Recorder> Run<'a, R> {
         match agent_rules.key_source {
             KeySource::Pinned(_) => self.consult_record(),
             KeySource::Hashed => self.send_attempt(Some(self.hashed_key())),
-            // The fields of a `Strategy` fully describe these keys, so they are made as in a run without rules.
+            // A plain key is made as in a run without rules.
             KeySource::None
             | KeySource::PerAttempt
             | KeySource::PerIntent
             | KeySource::PerRun
-            | KeySource::AfterFirst
-            | KeySource::HashedWithId => self.send_attempt(self.key_of_strategy()),
+            | KeySource::AfterFirst => self.send_attempt(self.key_of_strategy()),
         }
     }
 
@@ -142,7 +140,7 @@ impl<R: Recorder> Run<'_, R> {
         self.log_event(self.agent_id, EventKind::HarnessCrashed { until: self.now });
 
         // A `per-run` key is generated each time that the agent starts its work, so a repeated turn loses that key.
-        let key_kept = self.agent_spec.strategy.key != KeyPolicy::PerRun;
+        let key_kept = self.agent_spec.strategy.key != KeySource::PerRun;
         let progress_kept = false;
         self.resume_with(key_kept, progress_kept);
     }

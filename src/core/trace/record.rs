@@ -83,7 +83,7 @@ impl Writer {
             // A reader derives the scenario's own arguments from the header, so they need no lines.
             self.args_written = saturating_u32(arguments(trace.scenario()).len());
             self.last_observed = trace.observed().cloned();
-            let scenario = trace.scenario().clone();
+            let scenario = trace.scenario().with_plain_keys();
             let observed = self.last_observed.clone();
             write_line(&mut out, &Line::Run(Box::new(Header { version: VERSION, scenario, observed })));
         }

@@ -4,7 +4,7 @@
 //! run. To *record* a run is to draw its animation into the [film](crate::export::film).
 
 use retryscope_core::internal::names;
-use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::runs::grid::{Cell, Grid};
 use retryscope_screen::internal::should_state_common_report;
@@ -79,7 +79,7 @@ fn is_highlighted(app: &App, cell: Cell) -> bool {
     let fault = &app.grid().faults[cell.fault];
     let marks = &app.lesson_state().beat().mark;
     // The names need not be equal: `pinned-key` also selects the column `pinned-intent-key`.
-    marks.iter().any(|mark| Policy::name_selects_column(&mark.strategy, strategy) && mark.fault == fault.name)
+    marks.iter().any(|mark| strategy.is_column_named(&mark.strategy) && mark.fault == fault.name)
 }
 
 /// Runs are numbered, because a speaker's own strategies and faults may share a name or have none.

@@ -221,8 +221,7 @@ mod tests {
     #[test]
     fn a_diff_contains_both_versions() {
         let first = RunSpec::from_scenario(Scenario::presets().next().unwrap());
-        let runs: Vec<RunSpec> = retryscope_core::model::Strategy::all()
-            .iter()
+        let runs: Vec<RunSpec> = retryscope_core::model::Strategy::plain_presets()
             .map(|strategy| first.with_strategy_adding_record(strategy))
             .collect();
         assert_diffs_are_complete(&runs, |run| harness::listing(run, &first.base_scenario().task));

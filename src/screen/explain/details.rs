@@ -5,7 +5,8 @@
 
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::details::{Topic, by_topic};
-use retryscope_core::internal::spec::{HasSpec as _, KeySource};
+use retryscope_core::internal::spec::HasSpec as _;
+use retryscope_core::model::strategy::KeySource;
 use retryscope_core::model::text::truncated_name;
 use retryscope_core::model::{AgentId, Strategy, Time};
 use retryscope_core::sim::details::sources;
@@ -135,7 +136,7 @@ fn outcome(trace: &Trace) -> String {
 fn strategy(trace: &Trace) -> [Paragraph; 3] {
     let scenario = trace.scenario();
     let Strategy { timeout, max_attempts, backoff, .. } = &scenario.strategy;
-    let behaviour = trace.spec().describe_without_timing(AgentId::default());
+    let behaviour = trace.spec().strategy_of(AgentId::default()).describe_without_timing();
     let attempts = match max_attempts.get() {
         1 => "Only one.".to_owned(),
         most => format!("At most {most}."),
@@ -162,7 +163,7 @@ fn keys(trace: &Trace, disclosure: Disclosure) -> Option<Paragraph> {
     }
     // A recording shows its keys, but not how the client made them.
     if trace.observed().is_none() {
-        sentences.extend(origin_of_key(trace.spec().key_source()));
+        sentences.extend(origin_of_key(&trace.scenario().strategy));
     }
 
     if sentences.is_empty() { None } else { Some((Topic::Key, sentences.join(" "))) }
@@ -182,8 +183,8 @@ fn first_keys(trace: &Trace) -> Vec<Key> {
 }
 
 /// How a key is derived from the call, and what becomes of it on a retry.
-fn origin_of_key(source: &KeySource) -> Option<String> {
-    let text = match source {
+fn origin_of_key(strategy: &Strategy) -> Option<String> {
+    let text = match &strategy.key {
         // These derive no key from the call.
         KeySource::None | KeySource::PerAttempt | KeySource::PerRun | KeySource::AfterFirst => return None,
         // This harness sends once, so the text below, about resending, would mislead.
@@ -192,14 +193,14 @@ fn origin_of_key(source: &KeySource) -> Option<String> {
             "The key is made from the operation ID, the tool and a hash of the first arguments. It is pinned: saved \
              with those arguments, and resent with them."
         }
-        KeySource::PerIntent => {
+        KeySource::PerIntent if strategy.repeats_intent_key() => {
             "The key is made from the operation ID, the tool and a hash of the first arguments. The harness keeps no \
              record of the operation."
         }
         KeySource::Hashed => {
             "The key is hashed from the tool and the arguments of every call, so other words change it."
         }
-        KeySource::HashedWithId => {
+        KeySource::PerIntent => {
             "The key is made from the operation ID, the tool and a hash of each call's arguments, so other words \
              change it."
         }

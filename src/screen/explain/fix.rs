@@ -11,7 +11,7 @@
 
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::recipe::fix::{self, RunFix, StepRole};
-use retryscope_core::internal::spec::{HasSpec as _, PinOptions, Policy, RunSpec};
+use retryscope_core::internal::spec::{HasSpec as _, PinOptions, RunSpec};
 use retryscope_core::model::{Contract, Scenario, Strategy, Text};
 use retryscope_core::trace::OutcomeKind;
 use retryscope_core::trace::world::Charge;
@@ -139,8 +139,8 @@ impl Advice {
 /// The recorded run, with a client that pins its key. The client keeps its number of attempts and its timing.
 fn with_client_following_recipe(recorded: &Scenario) -> RunSpec {
     let Strategy { max_attempts, timeout, backoff, .. } = recorded.strategy;
-    let strategy = Strategy { max_attempts, timeout, backoff, ..Policy::pinned_key_preset().strategy.clone() };
-    // A `Scenario` cannot say that its key is pinned.
+    let strategy = Strategy { max_attempts, timeout, backoff, ..Strategy::pinned_key_preset().clone() };
+    // Pinning again chooses the material arguments of this task.
     RunSpec::from_scenario(Scenario { strategy, ..recorded.clone() }).with_pinned_key()
 }
 

@@ -3,9 +3,9 @@
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::internal::{caveat, fault, names, outcome};
-use retryscope_core::model::by_name::Preset as _;
+
 use retryscope_core::model::key::fingerprint;
-use retryscope_core::model::strategy::{KeyPolicy, Verify};
+use retryscope_core::model::strategy::{KeySource, Verify};
 use retryscope_core::model::text::width;
 use retryscope_core::model::{AgentId, Contract, Effect, Fault, FaultPlan, Strategy};
 use retryscope_core::trace::{Key, Message, OutcomeKind, Payload, Trace};
@@ -33,13 +33,15 @@ pub(crate) fn service_name(contract: &Contract) -> String {
     }
 }
 
-pub(crate) const fn key(policy: KeyPolicy) -> &'static str {
-    match policy {
-        KeyPolicy::None => "no key",
-        KeyPolicy::PerAttempt => "new each attempt",
-        KeyPolicy::AfterFirst => "only on retries",
-        KeyPolicy::PerRun => "new each run",
-        KeyPolicy::PerIntent => "key per intent",
+pub(crate) const fn key(key: &KeySource) -> &'static str {
+    match key {
+        KeySource::None => "no key",
+        KeySource::PerAttempt => "new each attempt",
+        KeySource::AfterFirst => "only on retries",
+        KeySource::PerRun => "new each run",
+        KeySource::PerIntent => "key per intent",
+        KeySource::Hashed => "hashed key",
+        KeySource::Pinned(_) => "pinned key",
     }
 }
 
@@ -84,8 +86,8 @@ pub(crate) fn column_title(strategies: &[Strategy], column: usize) -> String {
     }
 
     // A key decides the column's outcomes, so mention it if the title of a preset does not.
-    let has_unmentioned_key = strategy.key != KeyPolicy::None && !title.contains("key");
-    let is_preset_with_unmentioned_key = has_unmentioned_key && Strategy::known().contains(strategy);
+    let has_unmentioned_key = strategy.key != KeySource::None && !title.contains("key");
+    let is_preset_with_unmentioned_key = has_unmentioned_key && strategy.is_plain_preset();
     if is_preset_with_unmentioned_key { format!("{title} with key") } else { title }
 }
 

@@ -22,15 +22,14 @@ use std::sync::{Arc, OnceLock};
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::names;
 use retryscope_core::internal::recipe::fix::{self, RunFix};
-use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope_core::sim::Simulator;
 use retryscope_core::trace::{OutcomeKind, Report, Tally, Trace};
 
 use super::clock;
 use circumstances::GridCircumstances;
-use column::ColumnKey;
-use specs::SpecTemplate;
+
 use user_specs::UserSpecs;
 pub use user_specs::{named_contracts, own_first};
 
@@ -74,10 +73,8 @@ pub struct Grid {
     /// The rows: first the presets, and then the user's faults.
     pub faults: Vec<Fault>,
 
-    /// How each of `strategies` makes its key. A `Strategy` alone cannot say whether its key is hashed or pinned.
-    column_keys: Vec<ColumnKey>,
-    /// The starting point of each cell's spec. It supplies the keys of any further agents, such as a second worker.
-    spec_template: SpecTemplate,
+    /// Whether each of `strategies` is the preset with a pinned key, whose runs choose their own material arguments.
+    pins_each_run: Vec<bool>,
 
     // ── What the user can select, so that a rebuilt grid offers the same. No cell reads these. ──
     pub sets: Sets,
@@ -174,14 +171,14 @@ impl Grid {
     /// The first column that has this name, or holds the preset of this name. So a lesson that asks for `pinned-key`
     /// also finds `pinned-intent-key`.
     pub(crate) fn column_named(&self, name: &str) -> Option<usize> {
-        self.strategies.iter().position(|strategy| Policy::name_selects_column(name, strategy))
+        self.strategies.iter().position(|strategy| strategy.is_column_named(name))
     }
 
     /// Whether the columns are the talk's four strategies.
     pub(crate) fn has_standard_strategies(&self) -> bool {
         let standard = Strategy::presets();
         let mut pairs = self.strategies.iter().zip(&standard);
-        self.strategies.len() == standard.len() && pairs.all(|(shown, preset)| Policy::is_same_strategy(shown, preset))
+        self.strategies.len() == standard.len() && pairs.all(|(shown, preset)| shown.shares_column_with(preset))
     }
 
     /// The [current run](crate::runs#terms).
@@ -260,8 +257,8 @@ impl Grid {
 
     /// The column with this strategy. If there is none, `pinned-key` also matches its older name, `pinned-intent-key`.
     fn column_of(&self, strategy: &Strategy) -> Option<usize> {
-        let exact = self.strategies.iter().position(|other| other == strategy);
-        exact.or_else(|| self.strategies.iter().position(|other| Policy::is_same_strategy(other, strategy)))
+        let exact = self.strategies.iter().position(|other| other.is_variant_of(strategy));
+        exact.or_else(|| self.strategies.iter().position(|other| other.shares_column_with(strategy)))
     }
 
     const fn index(&self, cell: Cell) -> usize {
@@ -287,10 +284,8 @@ impl Grid {
         let reworded = lost_response.edited(|parts| {
             parts.add_circumstance(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario));
         });
-        let hashed = reworded.edited(|parts| parts.set_policy(Policy::hashed_key_preset()));
-        // Unlike `set_policy`, this also derives the pinned key's material arguments from the run.
-        let pinned_key_strategy = &Policy::pinned_key_preset().strategy;
-        let pinned = reworded.with_strategy_adding_record(pinned_key_strategy);
+        let hashed = reworded.with_strategy(Strategy::hashed_key_preset());
+        let pinned = reworded.with_strategy(Strategy::pinned_key_preset());
 
         let [hashed, pinned] = [hashed, pinned].map(|run| run.outcome_with(&mut Simulator::default()).ok());
         Some([hashed?, pinned?])

@@ -4,9 +4,9 @@
 //! the request again."
 
 use retryscope_core::internal::DisplayedArgument;
-use retryscope_core::internal::spec::{HasSpec as _, KeySource};
+use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::fault::{CallFault, MessageDelivery, RequestDelivery, ServiceOutcome};
-use retryscope_core::model::strategy::{Reaction, Verify};
+use retryscope_core::model::strategy::{KeySource, Reaction, Verify};
 use retryscope_core::model::text::capital;
 use retryscope_core::trace::Trace;
 
@@ -67,10 +67,11 @@ pub(super) fn strategy_sentence(trace: &Trace) -> String {
         KeySource::None => return after_timeout(trace),
         KeySource::Pinned(pin) if pin.sends_once() => return "The agent sends its request only once.".to_owned(),
         KeySource::PerAttempt => "Each try gets a new one.",
+        KeySource::PerIntent if trace.scenario().strategy.hashes_arguments() => "This one is a hash.",
         KeySource::PerIntent | KeySource::Pinned(_) => "All tries share one.",
         KeySource::PerRun => "A restart may lose it.",
         KeySource::AfterFirst => "The first try has none.",
-        KeySource::Hashed | KeySource::HashedWithId => "This one is a hash.",
+        KeySource::Hashed => "This one is a hash.",
     };
 
     // How the key changes between tries matters only if the service stores keys and the agent may retry.

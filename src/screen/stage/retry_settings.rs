@@ -5,7 +5,6 @@
 use std::sync::Arc;
 
 use ratatui::text::Line;
-use retryscope_core::internal::spec::Policy;
 use retryscope_core::model::Strategy;
 use retryscope_core::model::text::capital;
 use retryscope_core::trace::Trace;
@@ -83,7 +82,7 @@ pub(crate) fn line<'a>(
     let difference_wordings = wordings_longest_first(noun, first, &strategies);
     let is_timeout_shared = strategies.iter().all(|(_, other)| other.timeout == first.timeout);
     // The default timeout, which the 16 runs have, needs no mention.
-    let default_timeout = || Policy::pinned_key_preset().strategy.timeout;
+    let default_timeout = || Strategy::pinned_key_preset().timeout;
     let shares_custom_timeout = is_timeout_shared && first.timeout != default_timeout();
     let wordings = if shares_custom_timeout {
         // The timeout of a recorded client is not known.

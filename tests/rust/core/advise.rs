@@ -6,7 +6,7 @@ use rayon::prelude::*;
 use retryscope::advise::{self, Advice, Question, Remedy, default_scenario};
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::{InProgress, Retention};
-use retryscope::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, SuccessCache, Verify};
+use retryscope::model::strategy::{Attempts, KeySource, OnExhausted, Reaction, SuccessCache, Verify};
 use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy, gallery};
 use retryscope::search::fix::{Fix, NEVER, is_unsafe};
 use retryscope::search::{Bounds, Forbid};
@@ -176,7 +176,7 @@ fn sdk_retries_do_not_hide_an_unsafe_client() {
         let advice = advise(&answered(&answered(&scenario, "client-key", key), "waits", waits));
         assert_eq!(advice.results().is_safe(), is_safe, "{waits} {key}: {}", verdict(&advice));
         let Remedy::Policy(Fix { strategy, .. }) = &advice.results().mend else { continue };
-        assert_eq!(strategy.key, KeyPolicy::PerIntent, "{waits}: {}", fix_summary(&advice));
+        assert_eq!(strategy.key, KeySource::PerIntent, "{waits}: {}", fix_summary(&advice));
         let bounds = Bounds { faults: if effort::is_thorough() { 3 } else { 2 }, ..Bounds::default() };
         let found = advice.recommended_spec().exploration(bounds, Forbid::USUAL.to_vec()).finish();
         assert_eq!(found.forbidden, 0, "the deeper search disagrees: {}", fix_summary(&advice));
@@ -218,7 +218,7 @@ fn a_policy_that_is_always_refused_is_not_safe() {
     let advice = advise(&scenario);
     assert!(!advice.results().is_safe() && advice.results().now.never_works.is_some(), "{}", verdict(&advice));
     let Remedy::Policy(fix) = &advice.results().mend else { panic!("{}", fix_summary(&advice)) };
-    assert_eq!(fix.strategy.key, KeyPolicy::PerIntent);
+    assert_eq!(fix.strategy.key, KeySource::PerIntent);
     // Nor is it the least harmful policy.
     let both =
         [("keys", "required"), ("running", "both"), ("lookup", "no"), ("repeat", "conflict"), ("above", "restart")];
@@ -581,7 +581,7 @@ fn saving_after_previewing_the_fix_keeps_the_original_answers() {
     }
     let advice = advice_to_save(&app).expect("advice");
     let fixed = advice.recommended_scenario().strategy;
-    assert_eq!((fixed.key, fixed.on_exhausted), (KeyPolicy::PerIntent, OnExhausted::Escalate));
+    assert_eq!((fixed.key, fixed.on_exhausted), (KeySource::PerIntent, OnExhausted::Escalate));
     let markdown = advice_report::markdown(&advice, "retries.json");
     for part in ["- [ ] 1. Before sending, insert", "Report the saved outcome", "Your client sends no key."] {
         assert!(markdown.contains(part), "{part}\n{markdown}");

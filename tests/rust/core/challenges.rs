@@ -4,12 +4,12 @@
 use std::collections::BTreeSet;
 
 use retryscope::challenge::{Grade, Kind};
-use retryscope::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, Verify};
+use retryscope::model::strategy::{Attempts, KeySource, OnExhausted, Reaction, Verify};
 use retryscope::model::{SimDuration, Task};
 use retryscope::sim::alternatives::alternatives;
 use retryscope::trace::Trace;
 use retryscope_core::internal::challenge::{ChallengeSpec, Goal};
-use retryscope_core::internal::spec::{HasSpec as _, KeySource, PinOptions, Policy, RunSpec, SpecParts};
+use retryscope_core::internal::spec::{HasSpec as _, PinOptions, RunSpec, SpecParts};
 use serde_json::{Value, json};
 
 use crate::support::text::assert_contains;
@@ -102,25 +102,25 @@ fn fixes(challenge: &ChallengeSpec) -> Vec<(String, RunSpec)> {
     let start = challenge.initial_run();
     let pin = start.edited(SpecParts::pin_key);
     let mut keys = vec![
-        ("no key".to_owned(), KeyPolicy::None, KeySource::None),
-        ("new key".to_owned(), KeyPolicy::PerAttempt, KeySource::PerAttempt),
-        ("hashed key".to_owned(), KeyPolicy::PerIntent, KeySource::Hashed),
+        ("no key".to_owned(), KeySource::None),
+        ("new key".to_owned(), KeySource::PerAttempt),
+        ("hashed key".to_owned(), KeySource::Hashed),
     ];
     for key_lifetime in challenge.rules().key_lifetimes.iter().copied().chain([PinOptions::DEFAULT_KEY_LIFETIME]) {
         let pin = PinOptions { key_lifetime, ..pin.key_source().pin_options().unwrap().clone() };
-        keys.push((format!("pinned for {key_lifetime}"), KeyPolicy::PerIntent, KeySource::Pinned(pin)));
+        keys.push((format!("pinned for {key_lifetime}"), KeySource::Pinned(pin)));
     }
 
     let mut fixes = Vec::new();
-    for (words, policy, key) in keys {
+    for (words, key) in keys {
         for verify in [Verify::None, Verify::LookAlike, Verify::ByKey] {
             for (attempts, report) in
                 [1, 2, 3].into_iter().flat_map(|n| [(n, OnExhausted::Failed), (n, OnExhausted::Escalate)])
             {
                 let mut strategy = start.base_scenario().strategy.clone();
-                (strategy.key, strategy.verify) = (policy, verify);
+                (strategy.key, strategy.verify) = (key.clone(), verify);
                 (strategy.max_attempts, strategy.on_exhausted) = (Attempts::new(attempts), report);
-                let fix = start.edited(|parts| parts.set_policy(Policy { strategy, key: key.clone() }));
+                let fix = start.edited(|parts| parts.base_scenario.strategy = strategy);
                 if fix.check().is_ok() {
                     fixes.push((format!("{words}, lookup {verify:?}, {attempts} attempts, {report:?}"), fix));
                 }

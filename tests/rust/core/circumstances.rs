@@ -2,9 +2,10 @@
 //! setting overrides it.
 
 use proptest::prelude::*;
+use retryscope::model::strategy::KeySource;
 use retryscope::model::{SimDuration, Strategy};
 use retryscope::trace::{EventKind, Report, Trace};
-use retryscope_core::internal::spec::{KeySource, Policy, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::{judgement, steps};
 use serde_json::{Value, json};
 
@@ -182,7 +183,7 @@ fn the_recipe_keeps_an_argument_material_unless_only_its_words_change() {
             "task": { "id": "t", "tool": "pay", "args": args }, "strategy": { "key": "hashed" }, "fault": "lost-ack",
             "whatIf": [{ "model-rewords": { "retry": retry } }],
         });
-        let trace = spec(&file).with_strategy_adding_record(&Policy::pinned_key_preset().strategy).simulate().unwrap();
+        let trace = spec(&file).with_strategy_adding_record(Strategy::pinned_key_preset()).simulate().unwrap();
         let report = if is_rewording { Report::Completed } else { Report::UnknownEscalate };
         assert_eq!((trace.ledger().len(), trace.tally().reports[0]), (1, Some(report)), "{retry}");
     }
@@ -191,10 +192,10 @@ fn the_recipe_keeps_an_argument_material_unless_only_its_words_change() {
 #[test]
 fn an_edit_of_the_scenario_never_drops_the_record() {
     let pinned = spec(&json!({ "strategy": { "key": "pinned" }, "fault": "lost-ack" }));
-    let edited = pinned.edited(|parts| parts.base_scenario.strategy = Strategy::preset("naive-retry").unwrap());
+    let edited = pinned.edited(|parts| parts.base_scenario.strategy.timeout = SimDuration::secs(10));
     assert!(edited.key_source().pin_options().is_some() && !steps::all(&edited.simulate().unwrap()).is_empty());
 
-    let keyless = pinned.edited(|parts| parts.set_key_source(KeySource::None));
+    let keyless = pinned.edited(|parts| parts.base_scenario.strategy.set_key(KeySource::None));
     assert!(keyless.is_bare_scenario() && keyless.simulate().unwrap().ledger().len() == 2);
 }
 
@@ -203,14 +204,16 @@ fn only_a_plain_scenario_gets_a_drift_for_a_hash() {
     let hashed = spec(&json!({ "strategy": { "key": "hashed" }, "fault": "lost-ack", "whatIf": ["model-rewords"] }));
     assert_eq!(hashed.settings().strategy.drift, None);
     let released = RunSpec::from_scenario(hashed.to_scenario());
-    assert_eq!((released.key_source(), released.simulate().unwrap().ledger().len()), (&KeySource::HashedWithId, 2));
+    assert!(released.is_bare_scenario() && released.settings().strategy.hashes_arguments());
+    assert_eq!(released.simulate().unwrap().ledger().len(), 2);
 }
 
 #[test]
 fn the_recipe_is_the_released_preset_with_a_record() {
-    let Policy { strategy, key } = Policy::pinned_key_preset();
+    let strategy = Strategy::preset("pinned-key").unwrap();
+    let key = &strategy.key;
     let released = Strategy::preset("pinned-intent-key").unwrap();
-    assert_eq!(*strategy, Strategy { name: retryscope::model::Text::new("pinned-key"), ..released });
+    assert_eq!(strategy, Strategy { name: retryscope::model::Text::new("pinned-key"), key: key.clone(), ..released });
     assert_eq!(key.pin_options().map(|pin| pin.key_lifetime), Some(SimDuration::hours(23)));
 }
 

@@ -163,7 +163,7 @@ fn every_preset_run_is_the_same_with_an_external_client() {
     let mut runs = 0;
     for contract in Contract::all() {
         for fault in Fault::all() {
-            for strategy in Strategy::all() {
+            for strategy in Strategy::plain_presets().cloned() {
                 agrees(&Scenario { contract: contract.clone(), ..Scenario::new(strategy, fault.clone()) });
                 runs += 1;
             }

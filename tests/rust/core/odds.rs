@@ -3,7 +3,6 @@
 use std::sync::LazyLock;
 use std::sync::atomic::AtomicBool;
 
-use retryscope::model::by_name::Preset;
 use retryscope::model::strategy::{Backoff, Jitter};
 use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy};
 use retryscope::search::map::{Axis, Map, PARAMETERS, Parameter};
@@ -93,7 +92,7 @@ fn the_horizon_extends_to_the_longest_delay() {
 #[test]
 fn probabilities_sum_to_one_with_a_small_error() {
     let started = std::time::Instant::now();
-    for strategy in effort::sampled(Strategy::all(), 4) {
+    for strategy in effort::sampled(Strategy::plain_presets().cloned(), 4) {
         let scenario = Scenario::new(strategy, Fault::preset("none").unwrap());
         let found = odds(&scenario, &Chances::default(), 1e-9).unwrap();
         println!("{:24} {:?} {:?}", scenario.strategy.name, found, started.elapsed());

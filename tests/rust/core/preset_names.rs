@@ -1,9 +1,10 @@
 //! `pinned-key` and `hashed-key` work wherever a strategy is named, and `pinned-intent-key` keeps its results.
 
 use retryscope::model::by_name::Preset as _;
+use retryscope::model::strategy::KeySource;
 use retryscope::model::{Fault, Strategy};
 use retryscope_core::internal::challenge::ChallengeSpec;
-use retryscope_core::internal::spec::{KeySource, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
 use crate::support;
@@ -96,8 +97,8 @@ fn explore_and_odds_use_the_presets_own_key() {
 fn a_summary_has_them_only_if_they_are_named() {
     assert_eq!(summarised("pinned-key,hashed-key"), ["pinned-key", "hashed-key"]);
     assert_eq!(summarised("hashed-key,naive-retry"), ["hashed-key", "naive-retry"]);
-    assert_eq!(summarised("all"), Strategy::names());
-    assert_eq!(Strategy::names().len(), 16);
+    assert_eq!(summarised("all"), Strategy::plain_presets().map(Strategy::name).collect::<Vec<_>>());
+    assert_eq!(Strategy::plain_presets().count(), 16);
 }
 
 #[test]

@@ -12,7 +12,7 @@ use retryscope::model::fault::{Call, CallFault, Copies, FaultPlan, MessageDelive
 use retryscope::model::gallery;
 use retryscope::model::json::from_str;
 use retryscope::model::number::WholeNumber;
-use retryscope::model::strategy::{Attempts, Backoff, Jitter, KeyPolicy, RetryOn, Survival, Transport, Verify};
+use retryscope::model::strategy::{Attempts, Backoff, Jitter, KeySource, RetryOn, Survival, Transport, Verify};
 use retryscope::model::task::{Args, Name};
 use retryscope::model::{Fault, Participants, Scenario, SimDuration, Strategy, Text, Time};
 use retryscope::sim::alternatives::alternatives;
@@ -187,7 +187,7 @@ let mut tally = Tally::default();
         mut strategy in strategy(),
         reads in contract().prop_map(|contract| contract.reads),
     ) {
-        strategy.key = KeyPolicy::None;
+        strategy.key = KeySource::None;
         strategy.drift = None;
         strategy.crash = None;
         let mut scenario = Scenario::new(strategy, Fault::preset("lost-request").unwrap());
@@ -219,7 +219,7 @@ let mut tally = Tally::default();
         contract.recorded = if contract.recorded == KeyRecording::After { KeyRecording::Before } else { contract.recorded };
         let others = scenario.others.iter_mut().filter_map(|other| other.strategy.as_mut());
         for strategy in std::iter::once(&mut scenario.strategy).chain(others) {
-            strategy.key = KeyPolicy::PerIntent;
+            strategy.key = KeySource::PerIntent;
             if let Some(transport) = &mut strategy.transport {
                 transport.repeats_key = true;
             }
@@ -366,7 +366,7 @@ fn all_presets_run_together() {
     for contract in Contract::all() {
         for fault in Fault::all() {
             let mut runs = Vec::new();
-            for strategy in Strategy::all() {
+            for strategy in Strategy::plain_presets().cloned() {
                 let scenario = Scenario { contract: contract.clone(), ..Scenario::new(strategy, fault.clone()) };
                 if scenario.check().is_ok() {
                     let trace = run(&scenario);

@@ -2,7 +2,7 @@
 
 use retryscope::model::by_name::Preset;
 use retryscope::model::fault::{Copies, MessageDelivery, RequestDelivery};
-use retryscope::model::strategy::KeyPolicy;
+use retryscope::model::strategy::KeySource;
 use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy};
 use retryscope::sim::simulate;
 use retryscope::trace::{Belief, Snapshot};
@@ -71,7 +71,7 @@ fn a_custom_contract_cannot_pass_for_a_preset() {
 fn every_part_can_be_written_out() {
     let scenario = Scenario::from_json(&full().to_string()).unwrap();
     assert_eq!(scenario.strategy.max_attempts.get(), 5);
-    assert_eq!(scenario.strategy.key, KeyPolicy::PerAttempt);
+    assert_eq!(scenario.strategy.key, KeySource::PerAttempt);
     assert_eq!(scenario.fault.of_call(1), (RequestDelivery::Once(MessageDelivery::Lost), MessageDelivery::Delivered));
     assert_eq!(
         scenario.fault.of_call(2),

@@ -353,7 +353,7 @@ fn searched_outages_cover_every_millisecond() {
 #[test]
 fn counterexamples_reproduce_and_are_minimal() {
     let mut found = 0;
-    for strategy in Strategy::all() {
+    for strategy in Strategy::plain_presets().cloned() {
         for contract in effort::sampled(Contract::all(), 6) {
             for forbid in Forbid::all() {
                 let scenario = Scenario {
@@ -410,7 +410,7 @@ fn findings_do_not_depend_on_thread_count() {
 #[test]
 fn sweep_ranges_match_brute_force() {
     let mut stretches_seen = 0;
-    for (n, strategy) in effort::sampled(Strategy::all().into_iter().enumerate(), 16) {
+    for (n, strategy) in effort::sampled(Strategy::plain_presets().cloned().enumerate(), 16) {
         let mut scenario = Scenario::new(strategy, Fault::preset("none").unwrap());
         scenario.contract.retention = retryscope::model::contract::Retention::For(SimDuration::secs(60));
         scenario.contract.reads.lag = SimDuration::secs(10);

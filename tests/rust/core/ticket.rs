@@ -8,7 +8,7 @@ use proptest::test_runner::{RngAlgorithm, TestRng};
 use retryscope::advise::{Advice, Remedy, default_scenario};
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::contract::{InProgress, ReadPath};
-use retryscope::model::strategy::KeyPolicy;
+use retryscope::model::strategy::KeySource;
 use retryscope::model::{Contract, Fault, SimDuration};
 use retryscope::search::fix::NEVER;
 use retryscope::trace::Payload;
@@ -157,7 +157,7 @@ fn every_fix_has_one_procedure_which_agrees_with_its_scenario() {
 fn a_safe_client_gets_one_procedure_which_agrees_with_its_scenario() {
     let may_be_safe = |Answered { run, .. }: &Answered| {
         let contract = &run.settings().contract;
-        let has_stable_key = run.settings().strategy.key == KeyPolicy::PerIntent;
+        let has_stable_key = run.settings().strategy.key == KeySource::PerIntent;
         has_stable_key
             && contract.stores_keys()
             && contract.in_progress != InProgress::BothRun

@@ -1,6 +1,6 @@
 //! The simulator's rules, and the 16 runs against `runs.json`.
 
-use retryscope::model::strategy::{KeyPolicy, Survival, Verify};
+use retryscope::model::strategy::{KeySource, Survival, Verify};
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Text, Time};
 use retryscope::sim::alternatives::alternatives;
 use retryscope::sim::{Simulator, simulate};
@@ -456,7 +456,7 @@ fn there_is_no_backoff_before_the_report() {
 fn only_a_generated_key_is_lost_in_a_crash() {
     let trace = faulty("intent-survives-crash");
     assert_eq!((trace.tally().charges, trace.tally().replays), (1, 1));
-    let charges = |key: KeyPolicy, kept: Survival| {
+    let charges = |key: KeySource, kept: Survival| {
         let mut scenario = trace.scenario().clone();
         scenario.strategy.key = key;
         scenario.strategy.crash.as_mut().unwrap().key = kept;
@@ -467,11 +467,11 @@ fn only_a_generated_key_is_lost_in_a_crash() {
         });
         (run.tally().charges, resumed)
     };
-    for key in [KeyPolicy::PerIntent, KeyPolicy::AfterFirst, KeyPolicy::PerAttempt, KeyPolicy::None] {
-        assert_eq!(charges(key, Survival::Lost), charges(key, Survival::Kept), "{key:?}");
+    for key in [KeySource::PerIntent, KeySource::AfterFirst, KeySource::PerAttempt, KeySource::None] {
+        assert_eq!(charges(key.clone(), Survival::Lost), charges(key.clone(), Survival::Kept), "{key:?}");
     }
-    assert_eq!(charges(KeyPolicy::PerRun, Survival::Kept), (1, Some(true)));
-    assert_eq!(charges(KeyPolicy::PerRun, Survival::Lost), (2, Some(false)));
+    assert_eq!(charges(KeySource::PerRun, Survival::Kept), (1, Some(true)));
+    assert_eq!(charges(KeySource::PerRun, Survival::Lost), (2, Some(false)));
 }
 
 #[test]

@@ -15,7 +15,7 @@ use retryscope::model::fault::{
 use retryscope::model::number::WholeNumber;
 use retryscope::model::scenario::Agent;
 use retryscope::model::strategy::{
-    Attempts, Backoff, Crash, Drift, Jitter, KeyPolicy, OnExhausted, Reaction, RetryTrigger, SuccessCache, Survival,
+    Attempts, Backoff, Crash, Drift, Jitter, KeySource, OnExhausted, Reaction, RetryTrigger, SuccessCache, Survival,
     Transport, Verify,
 };
 use retryscope::model::task::{Args, Name};
@@ -62,8 +62,8 @@ fn survival() -> impl Generate<Value = Survival> {
     select(vec![Survival::Kept, Survival::Lost])
 }
 
-fn key() -> impl Generate<Value = KeyPolicy> {
-    use KeyPolicy::{AfterFirst, None, PerAttempt, PerIntent, PerRun};
+fn key() -> impl Generate<Value = KeySource> {
+    use KeySource::{AfterFirst, None, PerAttempt, PerIntent, PerRun};
     select(vec![None, PerAttempt, PerIntent, PerRun, AfterFirst])
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use insta::assert_snapshot;
 use retryscope::challenge::Challenge;
 use retryscope::model::Strategy;
-use retryscope::model::strategy::KeyPolicy;
+use retryscope::model::strategy::KeySource;
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_screen::internal;
 use retryscope_screen::internal::app::{App, Screen};
@@ -239,7 +239,7 @@ fn other_screens_return_to_the_open_challenge() {
 fn edit_after_abandoning_a_challenge() -> App {
     let mut app = app("naive-retry", "lost-ack", Appearance::default());
     play(&mut app, &format!("j {} Enter", number_of(REWORDED_RETRY)));
-    let column = Strategy::presets().iter().position(|strategy| strategy.key == KeyPolicy::PerIntent).unwrap();
+    let column = Strategy::presets().iter().position(|strategy| strategy.key == KeySource::PerIntent).unwrap();
     play(&mut app, &format!("s {} Enter i", column + 1));
     assert_eq!(app.screen, Screen::Edit);
     app

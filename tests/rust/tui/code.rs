@@ -1,7 +1,7 @@
 //! The code in exploration: the chosen strategy's own, whole, and marked only where it has caused harm.
 
 use proptest::prelude::{prop_assert, proptest};
-use retryscope::model::by_name::Preset as _;
+
 use retryscope::model::{AgentId, Fault, Scenario, Strategy};
 use retryscope::trace::world::Activity;
 use retryscope::trace::{Report, Snapshot};
@@ -27,7 +27,7 @@ fn finished(scenario: &str) -> App {
 
 #[test]
 fn every_strategy_shows_its_whole_code_with_air_around_it() {
-    for strategy in Strategy::all() {
+    for strategy in Strategy::plain_presets().cloned() {
         let mut app = open(&Scenario::new(strategy, Fault::presets()[1].clone()), Appearance::default());
         press(&mut app, "End");
         let lines = app.code().expect("code").lines;

@@ -356,8 +356,8 @@ fn prior_charges_are_kept_under_every_contract() {
 #[test]
 fn the_marked_cell_has_the_outcome_of_the_current_run() {
     let mut marked = 0;
-    let pairs = Strategy::all()
-        .into_iter()
+    let pairs = Strategy::plain_presets()
+        .cloned()
         .flat_map(|strategy| Fault::all().into_iter().map(move |fault| (strategy.clone(), fault)));
     for (strategy, fault) in sampled(pairs, 7) {
         let scenario = Scenario::new(strategy, fault);

@@ -96,7 +96,7 @@ fn switching_contract_keeps_the_clock() {
 fn all_named_strategies_and_faults_scroll_with_the_choice() {
     let mut app = opened();
     press(&mut app, "s z Z");
-    assert_eq!(app.grid().strategies.len(), Strategy::all().len());
+    assert_eq!(app.grid().strategies.len(), Strategy::plain_presets().count());
     for _ in 0..9 {
         press(&mut app, "→ ↓");
     }
@@ -112,7 +112,7 @@ fn all_named_strategies_and_faults_scroll_with_the_choice() {
     press(&mut app, "z Z");
     assert_eq!((app.grid().strategies.len(), app.grid().faults.len()), (4, 4));
     press(&mut app, "z Z");
-    assert_eq!(app.grid().strategies.len(), Strategy::all().len());
+    assert_eq!(app.grid().strategies.len(), Strategy::plain_presets().count());
     assert_eq!(chosen.contract, app.grid().scenario(app.grid().choice).contract);
 }
 

@@ -3,7 +3,7 @@
 //! An answer is a [patch](super) to a scenario file. A `RunSpec` is a `Scenario` with two additions, and each needs
 //! special care here:
 //!
-//! - The base scenario shows both a pinned and a hashed key as `per-intent`, so their answers are looked up separately.
+//! - [`described_scenario`] shows both a pinned and a hashed key as `per-intent`, so their answers are looked up separately.
 //!   A pinned key also has a lifetime. If that is zero, the client sends once, whatever its number of attempts.
 //! - A circumstance overrides fields. So it is first *inlined*: `key-expires` becomes a `retention` of 20 s.
 
@@ -16,8 +16,8 @@ use crate::advise::rewording;
 use crate::model::circumstance::Circumstance;
 use crate::model::contract::Retention;
 use crate::model::fault::RequestDelivery;
-use crate::model::spec::{KeySource, PinOptions, RunSpec};
-use crate::model::strategy::Attempts;
+use crate::model::spec::{PinOptions, RunSpec};
+use crate::model::strategy::{Attempts, KeySource};
 use crate::model::{Scenario, SimDuration, Text, json};
 use crate::recipe::vendor;
 
@@ -115,7 +115,7 @@ pub(in crate::advise) fn unlisted_restarts(run: &RunSpec) -> Vec<String> {
 /// A client that sends once uses its other attempts only if a request certainly had no effect. It counts as making one
 /// attempt, because a reader would take "3 attempts" as permission to resend after a timeout.
 pub(in crate::advise) fn described_scenario(run: &RunSpec) -> Scenario {
-    let mut scenario = run.with_circumstances_inlined().base_scenario().clone();
+    let mut scenario = run.with_circumstances_inlined().base_scenario().with_plain_keys();
     if sends_once(run) {
         scenario.strategy.max_attempts = Attempts::new(1);
     }
@@ -203,7 +203,7 @@ fn with_updated_names(changed: &RunSpec, original: &RunSpec) -> RunSpec {
     let is_hashed = *changed.key_source() == KeySource::Hashed;
     changed.edited(|parts| {
         let scenario = &mut parts.base_scenario;
-        // A hashed key appears here as `per-intent`, so it could wrongly match the preset `pinned-intent-key`.
+        // A hashed key must not get the name of the preset `pinned-intent-key`.
         scenario.strategy.name = if is_hashed {
             Text::new(CUSTOM_CLIENT_NAME)
         } else {

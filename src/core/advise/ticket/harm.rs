@@ -3,7 +3,8 @@
 use super::{TicketVerdict, without_repeats};
 use crate::advise::spec::{SpecAdvice, lost_response};
 use crate::advise::text::why_it_never_completes;
-use crate::model::spec::{HasSpec as _, KeySource, RunSpec};
+use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::strategy::KeySource;
 use crate::search::assumption::AssumptionKind;
 use crate::search::safety::assumed::{FailedAssumption, describe_harm};
 use crate::trace::OutcomeKind;
@@ -68,8 +69,9 @@ pub(super) fn flaw_of_key(advice: &SpecAdvice) -> Option<&'static str> {
         KeySource::PerAttempt => Some("Your client sends a new key with each attempt."),
         KeySource::AfterFirst => Some("Your client sends no key with its first attempt."),
         KeySource::PerRun => Some("Your client makes a new key each time that it starts the task."),
-        KeySource::Hashed | KeySource::HashedWithId => Some("Your client computes its key from the model's arguments."),
-        KeySource::PerIntent | KeySource::Pinned(_) => None,
+        KeySource::PerIntent if advice.spec().settings().strategy.repeats_intent_key() => None,
+        KeySource::PerIntent | KeySource::Hashed => Some("Your client computes its key from the model's arguments."),
+        KeySource::Pinned(_) => None,
     }
 }
 

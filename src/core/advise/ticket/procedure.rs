@@ -10,7 +10,7 @@ use serde::Deserialize;
 use crate::advise::spec::SpecAdvice;
 use crate::model::SimDuration;
 use crate::model::number::counted;
-use crate::model::spec::{KeySource, PinOptions, RunSpec};
+use crate::model::spec::{PinOptions, RunSpec};
 use crate::recipe::fix::client::ClientChange;
 use crate::recipe::fix::resends_key;
 use crate::recipe::lifetime;
@@ -146,7 +146,7 @@ impl Blanks<'_> {
             "plus unknown lag" => self.fill(&TEMPLATES.plus_unknown_lag),
             "caution" => self.opening(vendor.and_then(|vendor| vendor.before_failed.as_deref())),
             "warning" => self.opening(vendor.and_then(|vendor| vendor.warning.as_deref())),
-            "key" if *self.run.key_source() == KeySource::PerIntent => "your key".to_owned(),
+            "key" if self.run.settings().strategy.repeats_intent_key() => "your key".to_owned(),
             "key" => "a random key".to_owned(),
             "and a key" if settings.contract.stores_keys() => self.fill(&TEMPLATES.and_a_key),
             "key and time" if settings.contract.stores_keys() => self.fill(&TEMPLATES.key_and_time),

@@ -14,7 +14,8 @@ use crate::challenge::game::search::GameSearchResult;
 use crate::challenge::search::MoveSearch;
 use crate::challenge::spec::ChallengeSpec;
 use crate::model::number::{counted, thousands};
-use crate::model::spec::{KeySource, PinOptions, RunSpec};
+use crate::model::spec::{PinOptions, RunSpec};
+use crate::model::strategy::KeySource;
 
 impl ChallengeSpec {
     pub(super) fn judge_claim(&self, spec: &RunSpec) -> Grade {

@@ -8,10 +8,9 @@
 
 use serde_json::{Value, json};
 
-use crate::model::Task;
-use crate::model::spec::Policy;
 use crate::model::task::{Args, Name, next_numbered_name};
 use crate::model::wording::{Wordings, is_free_text};
+use crate::model::{Strategy, Task};
 
 /// The amount by which a material change differs from the first call.
 const AMOUNT_CHANGE_CENTS: u64 = 5_000;
@@ -67,7 +66,7 @@ impl<'a> TalkSubject<'a> {
     /// A strategy, as a scenario file writes it, that pins its key and accepts the talk's reworded call as a retry.
     pub(super) fn pinned_key_strategy(&self) -> Value {
         // The preset lets a retry reword only the task's longest free text, such as an e-mail's body.
-        let preset = &Policy::pinned_key_preset().strategy;
+        let preset = Strategy::pinned_key_preset();
         if self.rewording.name == Wordings::free_text_argument(self.task) {
             return json!(preset.name);
         }

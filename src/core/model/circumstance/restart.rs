@@ -13,7 +13,7 @@
 //! restart separately.
 
 use super::Circumstance;
-use crate::model::strategy::{Crash, KeyPolicy, Survival};
+use crate::model::strategy::{Crash, Survival};
 use crate::model::{Scenario, SimDuration, Strategy};
 
 /// Restarts the first agent. With `all_agents`, also restarts each agent that has started by then, unless the file
@@ -53,9 +53,9 @@ pub(super) fn apply_restart(scenario: &mut Scenario, in_file: &Scenario, restart
 /// | 5 s to 20 s | 3 s to 20 s, because crashes that overlap are merged |
 /// | 60 s to 70 s | 60 s to 70 s. The restart does not fit: see [`Circumstance::additional_restart_of`]. |
 fn add_restart_if_it_fits(strategy: &mut Strategy, restart: &Crash) {
-    // `Crash::key` says whether the agent still has its key afterwards. A `PerIntent` key is always kept, because it is
+    // `Crash::key` says whether the agent still has its key afterwards. A stable key is always kept, because it is
     // either saved or computed again.
-    let key_survival = if strategy.key == KeyPolicy::PerIntent { Survival::Kept } else { restart.key };
+    let key_survival = if strategy.key.is_stable() { Survival::Kept } else { restart.key };
     let added = Crash { key: key_survival, ..*restart };
     match &mut strategy.crash {
         None => strategy.crash = Some(added),

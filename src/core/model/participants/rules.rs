@@ -8,8 +8,8 @@
 
 use super::{AgentId, AgentSpec, ArgsId, IdTable, TaskId};
 use crate::model::circumstance::{Circumstance, Rewording};
-use crate::model::spec::{KeySource, SpecParts};
-use crate::model::strategy::Crash;
+use crate::model::spec::SpecParts;
+use crate::model::strategy::{Crash, KeySource};
 use crate::model::task::Args;
 use crate::model::{Scenario, SimDuration, Time};
 
@@ -43,7 +43,7 @@ impl<'a> RunRules<'a> {
     ///
     /// `id_table` numbers the run's agents, tasks and arguments. If the model rewords its retry, the reworded arguments
     /// are added to that table.
-    pub(super) fn new(spec_parts: &'a SpecParts, settings: &Scenario, id_table: &mut IdTable<'_>) -> Self {
+    pub(super) fn new(spec_parts: &'a SpecParts, settings: &'a Scenario, id_table: &mut IdTable<'_>) -> Self {
         // The clone lets `AgentRules::new` borrow `id_table` mutably.
         let agent_specs = id_table.agents.clone();
         let agents: Vec<AgentRules<'a>> = agent_specs
@@ -112,12 +112,12 @@ impl<'a> RunRules<'a> {
 impl<'a> AgentRules<'a> {
     fn new(
         spec_parts: &'a SpecParts,
-        settings: &Scenario,
+        settings: &'a Scenario,
         agent_index: usize,
         agent: &AgentSpec<'_>,
         id_table: &mut IdTable<'_>,
     ) -> Self {
-        let key_source = spec_parts.key_source_of(agent_index);
+        let key_source = &settings.agent_settings(agent_index).1.key;
         let additional_restart = spec_parts
             .circumstances
             .iter()
@@ -125,7 +125,7 @@ impl<'a> AgentRules<'a> {
 
         // An agent rewords only if its strategy defines the key of a reworded retry. A custom strategy with only
         // `"key": "per-intent"` does not. `RunSpec::check` rejects that, but this spec may not have been checked.
-        let defines_key_of_reworded_retry = key_source.is_known_after_rewording(agent.strategy);
+        let defines_key_of_reworded_retry = agent.strategy.is_key_known_after_rewording();
         let rewording = if defines_key_of_reworded_retry { spec_parts.rewording() } else { None };
         Self { key_source, additional_restart, attempt_args: AttemptArgs::new(agent, rewording, id_table) }
     }

@@ -8,7 +8,7 @@ use crate::model::by_name::Preset;
 use crate::model::contract::{Contract, Keys, ReadPath};
 use crate::model::json::{Error, Errors, quote};
 use crate::model::participants::AgentId;
-use crate::model::strategy::{KeyPolicy, Reaction, Strategy, Verify};
+use crate::model::strategy::{KeySource, Reaction, Strategy, Verify};
 use crate::model::task::Args;
 
 impl Scenario {
@@ -67,7 +67,7 @@ impl Scenario {
                 let found = "found by-key, but the service does not store idempotency keys";
                 refuse(&path, format!("{found}; allowed: none, look-alike, look-alike-since"));
             }
-            if strategy.key == KeyPolicy::None {
+            if strategy.key == KeySource::None {
                 let found = "found by-key, but the strategy sends no idempotency key";
                 refuse(&path, format!("{found}; allowed: a key, or look-alike"));
             }
@@ -109,11 +109,11 @@ impl Scenario {
             let applies_to_all = agents.len() == 1 + self.others.len();
             if applies_to_all { warning } else { format!("[{}] {warning}", AgentId::named(&agents)) }
         });
-        agent_warnings.chain(misleading_name_warning("contract", &self.contract.name, &self.contract)).collect()
+        agent_warnings.chain(misleading_name_warning("contract", &self.contract)).collect()
     }
 
     fn warnings_about(&self, task: &Task, strategy: &Strategy) -> Vec<String> {
-        let keyless = strategy.key == KeyPolicy::None;
+        let keyless = strategy.key == KeySource::None;
         let verifies = strategy.verify != Verify::None;
         let Contract { keys, reads, .. } = self.contract;
         let has_look_alike = self.contract.ledger.iter().any(|prior| prior.looks_like(&task.args, task.effect()));
@@ -150,12 +150,12 @@ impl Scenario {
             .into_iter()
             .filter(|(applies, _)| *applies)
             .map(|(_, warning)| task.effect().substitute_nouns(warning));
-        warnings.chain(misleading_name_warning("strategy", &strategy.name, strategy)).collect()
+        warnings.chain(misleading_name_warning("strategy", strategy)).collect()
     }
 }
 
 /// Warns if a value has a preset's name but different contents.
-fn misleading_name_warning<T: Preset>(what: &str, name: &str, value: &T) -> Option<String> {
-    let differs_from_preset = T::named(name).is_some_and(|preset| preset != *value);
-    differs_from_preset.then(|| format!("The {what} is called {name}, but differs from the preset of that name."))
+fn misleading_name_warning<T: Preset>(what: &str, value: &T) -> Option<String> {
+    let name = value.name();
+    value.is_changed_preset().then(|| format!("The {what} is called {name}, but differs from the preset of that name."))
 }

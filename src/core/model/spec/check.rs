@@ -4,10 +4,11 @@
 //! circumstance `person-decides`, but no agent has a record for that person to resolve.
 
 use super::file::short_strategy_json;
-use super::{KeySource, PinOptions, RunSpec, SpecParts};
+use super::{PinOptions, RunSpec, SpecParts};
 use crate::model::circumstance::{Circumstance, Rewording};
 use crate::model::json::{Error, Errors, one_of, quote};
 use crate::model::scenario::agent_path;
+use crate::model::strategy::KeySource;
 use crate::model::text::capital;
 use crate::model::{Scenario, Text};
 
@@ -97,10 +98,8 @@ impl SpecParts {
         }
 
         // The key `per-intent` is ambiguous: the harness could resend its first key, or compute one from the new words.
-        for agent in 0..=self.base_scenario.others.len() {
-            let strategy = self.strategy_of(agent);
-            let has_ambiguous_key = !self.key_source_of(agent).is_known_after_rewording(strategy);
-            if has_ambiguous_key {
+        for strategy in self.base_scenario.strategies() {
+            if !strategy.is_key_known_after_rewording() {
                 return Some(format!(
                     "with the key per-intent of the strategy {}, which does not say what becomes of new words; \
                      allowed: a strategy with the key \"pinned\" or \"hashed\". To pin its key, write \"strategy\": {}",
@@ -122,10 +121,9 @@ impl SpecParts {
         names.dedup();
 
         let mut errors = Vec::new();
-        for agent in self.agents_with_own_policy() {
-            let Some(PinOptions { material: Some(material), .. }) = self.key_source_of(agent).pin_options() else {
-                continue;
-            };
+        let others = self.base_scenario.others.iter().map(|other| other.strategy.as_ref());
+        for (agent, strategy) in std::iter::once(Some(&self.base_scenario.strategy)).chain(others).enumerate() {
+            let Some(material) = strategy.and_then(|strategy| strategy.key.listed_material()) else { continue };
             let Some(unknown) = material.iter().find(|name| names.binary_search(&name.as_str()).is_err()) else {
                 continue;
             };
@@ -149,15 +147,14 @@ impl SpecParts {
             return self.base_scenario.clone();
         }
 
-        let mut copy = self.clone();
-        for agent in self.agents_with_own_policy() {
-            if self.key_source_of(agent).pin_options().is_some_and(PinOptions::sends_once) {
-                let strategy = copy.ensure_own_strategy(agent);
+        let mut copy = self.base_scenario.clone();
+        for strategy in copy.strategies_mut() {
+            if strategy.key.pin_options().is_some_and(PinOptions::sends_once) {
                 // Without its key, a strategy that is named after a preset would get a warning that it differs from it.
                 strategy.name = Text::default();
-                KeySource::None.write_to_strategy(strategy);
+                strategy.key = KeySource::None;
             }
         }
-        copy.base_scenario
+        copy
     }
 }

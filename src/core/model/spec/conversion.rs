@@ -17,11 +17,11 @@
 
 use serde_json::Value;
 
-use super::{KeySource, PinOptions, RunSpec};
+use super::{PinOptions, RunSpec};
 use crate::model::circumstance::{Circumstance, Rewording};
 use crate::model::fault::{Call, MessageDelivery};
 use crate::model::number::WholeNumber;
-use crate::model::strategy::{Attempts, Drift, KeyPolicy, OnExhausted};
+use crate::model::strategy::{Attempts, Drift, KeySource, OnExhausted};
 use crate::model::wording::is_free_text;
 use crate::model::{Fault, Scenario, Strategy, Text};
 
@@ -61,7 +61,7 @@ pub fn changes_only_prose(drift: &Drift) -> bool {
 
 impl Drift {
     /// A drift that changes neither the arguments nor the key. Callers fill in the fields that they need.
-    pub(super) fn unchanged() -> Self {
+    pub(crate) fn unchanged() -> Self {
         Self { from_attempt: WholeNumber::new(FIRST_RETRY), args: serde_json::Map::new(), key_follows: false }
     }
 }
@@ -72,13 +72,7 @@ impl RunSpec {
     pub fn to_scenario(&self) -> Scenario {
         // The settings already include each circumstance that only sets a field, such as a restart.
         let mut scenario = Scenario::clone(self.settings());
-        imitate_hash_and_rewording(&mut scenario.strategy, self.key_source(), self.rewording());
-        for (agent, other) in self.agent_ids().skip(1).zip(&mut scenario.others) {
-            // An agent without a strategy inherits the first agent's.
-            if let Some(strategy) = &mut other.strategy {
-                imitate_hash_and_rewording(strategy, self.key_source_of(agent), self.rewording());
-            }
-        }
+        scenario.strategies_mut().for_each(|strategy| imitate_hash_and_rewording(strategy, self.rewording()));
 
         // A harness that does not trust the service to keep keys sends its call only once. After a timeout, it reports
         // unknown. This is imitated for the first agent only.
@@ -87,7 +81,7 @@ impl RunSpec {
             scenario.strategy.on_exhausted = OnExhausted::Escalate;
             // Such a harness sends no key to a service that would not store it.
             if !scenario.contract.stores_keys() {
-                scenario.strategy.key = KeyPolicy::None;
+                scenario.strategy.key = KeySource::None;
             }
         }
 
@@ -99,8 +93,11 @@ impl RunSpec {
 }
 
 /// Imitates a hashed key by setting `drift.key_follows`, and a rewording by setting `drift.args`.
-fn imitate_hash_and_rewording(strategy: &mut Strategy, key: &KeySource, rewording: Option<&Rewording>) {
-    if *key == KeySource::Hashed {
+fn imitate_hash_and_rewording(strategy: &mut Strategy, rewording: Option<&Rewording>) {
+    let is_key_known = strategy.is_key_known_after_rewording();
+    let key = strategy.key.clone();
+    *strategy = strategy.with_plain_key();
+    if key == KeySource::Hashed {
         strategy.drift.get_or_insert_with(Drift::unchanged).key_follows = true;
     }
 
@@ -111,7 +108,7 @@ fn imitate_hash_and_rewording(strategy: &mut Strategy, key: &KeySource, rewordin
     }
     // On its own, `"key": "per-intent"` could be pinned or hashed, so the key of a reworded retry is unknown. The
     // simulator then ignores the rewording, which leaves nothing to imitate.
-    if !key.is_known_after_rewording(strategy) {
+    if !is_key_known {
         return;
     }
 

@@ -17,20 +17,17 @@
 //!
 //! Writing starts from the JSON of the base scenario, and adds the other two.
 
-mod policy;
-
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Value, json};
 use strum::VariantArray;
 
-use super::{KeySource, PinOptions, RunSpec, SpecParts};
+use super::{PinOptions, RunSpec, SpecParts};
 use crate::model::by_name::{self, present};
 use crate::model::circumstance::{CircumstanceKind, WhatIfEntry};
 use crate::model::json::{self, Error, Errors};
 use crate::model::scenario::{About, Agent, Expect, Network, agent_path, default_horizon};
+use crate::model::strategy::{KeySource, ParsedStrategy};
 use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Task, Text};
-use policy::ParsedPolicy;
-pub(super) use policy::built_in_policy;
 
 /// How many entries of `whatIf` are resolved: one more than there are kinds of circumstance. A list that long must
 /// repeat a kind, so validation fails even if the remaining entries are ignored.
@@ -47,29 +44,33 @@ impl RunSpec {
 
     /// The spec as JSON with presets expanded, so that their fields can be edited.
     pub fn to_expanded_json(&self) -> Value {
-        self.add_keys_and_what_if(self.base_scenario().to_expanded_json())
+        self.add_what_if(self.base_scenario().to_expanded_json())
     }
 
     /// Like [`Serialize`], but also writes `pinned-key` and `hashed-key` as names, instead of spelling them out.
     pub fn to_json_with_names(&self) -> Value {
         let mut document = json!(self);
         let Some(parts) = self.parts() else { return document };
-        for agent in parts.agents_with_own_policy() {
-            if let Some(name) = parts.preset_name_of(agent) {
-                *strategy_field(&mut document, agent) = json!(name);
+        let pinned_key = KeySource::Pinned(PinOptions::recommended_for(parts));
+        let presets = [
+            Strategy { key: pinned_key, ..Strategy::pinned_key_preset().clone() },
+            Strategy::hashed_key_preset().clone(),
+        ];
+        let name_of = |strategy| presets.iter().find(|preset| *preset == strategy).map(|preset| json!(preset.name));
+        if let Some(name) = name_of(&parts.base_scenario.strategy) {
+            document["strategy"] = name;
+        }
+        for (index, other) in parts.base_scenario.others.iter().enumerate() {
+            if let Some(name) = other.strategy.as_ref().and_then(name_of) {
+                document["others"][index]["strategy"] = name;
             }
         }
         document
     }
 
-    fn add_keys_and_what_if(&self, mut document: Value) -> Value {
+    fn add_what_if(&self, mut document: Value) -> Value {
         let Some(parts) = self.parts() else { return document };
-        for agent in parts.agents_with_own_policy() {
-            let key = parts.key_source_of(agent);
-            if !key.is_expressible_in_strategy() {
-                *strategy_field(&mut document, agent) = strategy_json(parts.strategy_of(agent), key);
-            }
-        }
+
         if !parts.circumstances.is_empty() {
             // A circumstance with default options is written as only its name, such as "agent-restarts".
             let entries = parts
@@ -90,7 +91,7 @@ pub(crate) struct SpecFile<T = Task> {
     name: Text,
     #[serde(default, deserialize_with = "present")]
     task: Option<T>,
-    strategy: ParsedPolicy,
+    strategy: ParsedStrategy,
     fault: Fault,
     #[serde(default, with = "by_name")]
     contract: Contract,
@@ -119,7 +120,7 @@ struct AgentFile<T> {
     #[serde(default, deserialize_with = "present")]
     task: Option<T>,
     #[serde(default, deserialize_with = "present")]
-    strategy: Option<ParsedPolicy>,
+    strategy: Option<ParsedStrategy>,
 }
 
 impl<T> SpecFile<T> {
@@ -153,10 +154,13 @@ impl SpecFile {
 
         // The keys come last, because a preset's pinned key depends on the circumstances. If `model-rewords` gives a
         // retry another `description`, that argument is left out of `material`, the arguments that must not change.
-        parts.set_key_source_of(0, self.strategy.key_source_in(&parts));
-        for (agent, other) in (1..Scenario::AGENTS_MAX).zip(&self.others) {
-            if let Some(strategy) = &other.strategy {
-                parts.set_key_source_of(agent, strategy.key_source_in(&parts));
+        let pin = PinOptions::recommended_for(&parts);
+        let others = self.others.iter().filter_map(|other| other.strategy.as_ref());
+        for (strategy, parsed) in
+            parts.base_scenario.strategies_mut().zip(std::iter::once(&self.strategy).chain(others))
+        {
+            if parsed.is_preset && strategy.key.pin_options().is_some() {
+                strategy.key = KeySource::Pinned(pin.clone());
             }
         }
 
@@ -171,12 +175,12 @@ impl SpecFile {
         let others = others.into_iter().map(|other| Agent {
             starts_at: other.starts_at,
             task: other.task,
-            strategy: other.strategy.map(|parsed| parsed.policy.strategy),
+            strategy: other.strategy.map(|parsed| parsed.strategy),
         });
         Scenario {
             name,
             task: task.unwrap_or_else(|| default_task.clone()),
-            strategy: strategy.policy.strategy,
+            strategy: strategy.strategy,
             fault,
             contract,
             network,
@@ -192,7 +196,7 @@ impl SpecFile {
     fn check_pin_options(&self) -> Result<(), Errors> {
         let others = self.others.iter().map(|other| other.strategy.as_ref());
         for (agent, policy) in std::iter::once(Some(&self.strategy)).chain(others).enumerate() {
-            if let Some(ParsedPolicy { misplaced_pin_option: Some(name), .. }) = policy {
+            if let Some(ParsedStrategy { misplaced_pin_option: Some(name), .. }) = policy {
                 let message = format!("found {name} with another key, allowed: if key is \"pinned\"");
                 return Err(Error::at_path(agent_path(agent, &format!("strategy.{name}")), message).into());
             }
@@ -207,33 +211,16 @@ impl Serialize for RunSpec {
         if self.parts().is_none() {
             return self.base_scenario().serialize(serializer);
         }
-        self.add_keys_and_what_if(json!(self.base_scenario())).serialize(serializer)
+        self.add_what_if(json!(self.base_scenario())).serialize(serializer)
     }
 }
 
-fn strategy_field(document: &mut Value, agent: usize) -> &mut Value {
-    if agent == 0 { &mut document["strategy"] } else { &mut document["others"][agent - 1]["strategy"] }
-}
-
-/// A strategy with a pinned or a hashed key.
-fn strategy_json(strategy: &Strategy, key: &KeySource) -> Value {
-    let mut object = json!(strategy);
-    object["key"] = json!(key);
-    if let Some(pin) = key.pin_options() {
-        object["keyLifetime"] = json!(pin.key_lifetime);
-        if let Some(material) = &pin.material {
-            object["material"] = json!(material);
-        }
-    }
-    object
-}
-
-/// Like [`strategy_json`], without the name and the fields that have their default, for a user to paste.
+/// A strategy with this pinned key, without the name and the fields that have their default, for a user to paste.
 pub(crate) fn short_strategy_json(strategy: &Strategy, pin: PinOptions) -> Value {
-    let default_policy = built_in_policy(r#"{"key": "pinned"}"#);
-    let defaults = strategy_json(&default_policy.strategy, &default_policy.key);
+    let defaults: Strategy = json::from_str(r#"{"key": "pinned"}"#).expect("a valid strategy");
+    let defaults = json!(defaults);
 
-    let mut object = strategy_json(strategy, &KeySource::Pinned(pin));
+    let mut object = json!(Strategy { key: KeySource::Pinned(pin), ..strategy.clone() });
     if let Some(fields) = object.as_object_mut() {
         fields.retain(|field, value| match field.as_str() {
             "key" => true,

@@ -4,22 +4,21 @@
 //! in the service's contract. No field can express the second, so it stays a circumstance.
 
 use super::{RunSpec, SpecParts};
-use crate::model::by_name::Preset;
+use crate::model::by_name::Preset as _;
 use crate::model::circumstance::Circumstance;
 use crate::model::{Scenario, Text};
 
 impl RunSpec {
     /// The same run, with its circumstances written into its base scenario as far as possible.
     pub fn with_circumstances_inlined(&self) -> Self {
-        let Some(parts) = self.parts() else { return self.clone() };
+        if self.is_bare_scenario() {
+            return self.clone();
+        }
 
         // The settings have the circumstances applied already, so they become the new base scenario.
         let mut inlined = SpecParts::from_scenario(Scenario::clone(&self.settings));
         rename_changed_presets(&mut inlined.base_scenario);
-        // The settings cannot say `pinned` or `hashed`, so copy the key of each agent that has its own strategy.
-        for agent in inlined.agents_with_own_policy() {
-            inlined.set_key_source_of(agent, parts.key_source_of(agent).clone());
-        }
+
         inlined.circumstances = self.circumstances_beyond_settings();
         Self::of_parts(inlined)
     }
@@ -44,17 +43,13 @@ impl RunSpec {
 /// Renames presets whose fields have changed, so that a saved file does not pass them off as the originals.
 /// The strategy `naive-retry` becomes `naive retry`, and the contract `keyed` becomes `keyed-changed`.
 pub(crate) fn rename_changed_presets(scenario: &mut Scenario) {
-    fn is_changed_preset<T: Preset>(value: &T) -> bool {
-        T::named(value.name()).is_some_and(|preset| preset != *value)
-    }
-
-    for strategy in scenario.strategies_mut().filter(|strategy| is_changed_preset(&**strategy)) {
+    for strategy in scenario.strategies_mut().filter(|strategy| strategy.is_changed_preset()) {
         // The title is the name with spaces for hyphens. That would not change a name such as `guard`, which gets a
         // prefix instead.
         let title = strategy.title();
         strategy.name = Text::new(&if title == *strategy.name { format!("changed {title}") } else { title });
     }
-    if is_changed_preset(&scenario.contract) {
+    if scenario.contract.is_changed_preset() {
         scenario.contract.name = Text::new(&format!("{}-changed", scenario.contract.name));
     }
 }

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use super::{KeySource, RunSpec, SpecParts};
+use super::{RunSpec, SpecParts};
 use crate::model::SimDuration;
-use crate::model::strategy::KeyPolicy;
+use crate::model::strategy::KeySource;
 use crate::model::task::Args;
 use crate::model::wording::{self, Wordings};
 
@@ -72,8 +72,7 @@ impl RunSpec {
     /// A copy in which the first agent pins its key as the recipe says, if that key is `per-intent`, hashed or already
     /// pinned. With any other key, such as `per-attempt`, the copy is unchanged.
     pub fn with_pinned_key(&self) -> Self {
-        // Exactly those three kinds convert to `PerIntent`.
-        if self.key_source().to_key_policy() != KeyPolicy::PerIntent {
+        if !self.key_source().is_stable() {
             return self.clone();
         }
         self.edited(SpecParts::pin_key)
@@ -83,7 +82,7 @@ impl RunSpec {
 impl SpecParts {
     /// Makes the first agent pin its key as the recipe says.
     pub fn pin_key(&mut self) {
-        self.set_key_source(KeySource::Pinned(PinOptions::recommended_for(self)));
+        self.base_scenario.strategy.key = KeySource::Pinned(PinOptions::recommended_for(self));
     }
 
     /// Whether this argument of the first agent's task is mere wording. `free_text_name` is the argument that a model

@@ -30,13 +30,10 @@ pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Valu
 
     presets::describe(&mut root["$defs"]);
 
-    // The derived schema of `KeyPolicy` has one alternative for each string that it accepts.
-    let key_policies = root["$defs"]["KeyPolicy"]["oneOf"].as_array_mut().expect("`KeyPolicy` has `oneOf`");
-    key_policies.push(string_constant_schema(
-        "hashed",
-        "A hash of the tool and the arguments of each call, without the operation ID.",
-    ));
-    key_policies.push(string_constant_schema(
+    // The derived schema of `KeySource` has one alternative for each string that it accepts, except `pinned`, which has data.
+    let keys = root["$defs"]["KeySource"]["oneOf"].as_array_mut().expect("`KeySource` has `oneOf`");
+
+    keys.push(string_constant_schema(
         "pinned",
         "A key that is saved with the first arguments under the operation ID, as `once` does.",
     ));

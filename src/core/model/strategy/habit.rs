@@ -3,12 +3,12 @@
 //! For example, "At most 3 attempts; each waits 30 s for a response." is one habit. Two strategies are compared by
 //! their habits, and only the differences are put into words.
 
-use super::{Backoff, KeyPolicy, OnExhausted, Reaction, RetryOn, Strategy, SuccessCache, Survival, Verify};
+use super::{Backoff, KeySource, OnExhausted, Reaction, RetryOn, Strategy, SuccessCache, Survival, Verify};
 use crate::model::number::thousands;
 use crate::model::time::SimDuration;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Habit {
+pub(crate) enum Habit<'a> {
     Attempts {
         max_attempts: u32,
         timeout: SimDuration,
@@ -16,7 +16,7 @@ pub(crate) enum Habit {
     BacksOffBeforeVerifying(Backoff),
     BacksOffBetweenAttempts(Backoff),
     BacksOffAfterEachAttempt(Backoff),
-    Key(KeyPolicy),
+    Key(&'a KeySource),
     Verifies(Verify),
     Reacts(Setback, Reaction),
     OutOfAttempts(OnExhausted),
@@ -63,11 +63,11 @@ pub(crate) enum Setback {
 
 impl Strategy {
     /// All habits, in the order of the description.
-    pub(crate) fn habits(&self) -> Vec<Habit> {
+    pub(crate) fn habits(&self) -> Vec<Habit<'_>> {
         [self.timing_habits(), self.habits_without_timing()].concat()
     }
 
-    fn timing_habits(&self) -> Vec<Habit> {
+    fn timing_habits(&self) -> Vec<Habit<'_>> {
         let max_attempts = self.max_attempts.get();
         let backoff = match (max_attempts, self.verify) {
             (1, Verify::None) => None,
@@ -80,8 +80,8 @@ impl Strategy {
     }
 
     /// All habits except the number of attempts, the timeout and the backoff.
-    pub(crate) fn habits_without_timing(&self) -> Vec<Habit> {
-        let mut habits = vec![Habit::Key(self.key)];
+    pub(crate) fn habits_without_timing(&self) -> Vec<Habit<'_>> {
+        let mut habits = vec![Habit::Key(&self.key)];
         if self.verify != Verify::None {
             habits.push(Habit::Verifies(self.verify));
         }
@@ -92,7 +92,7 @@ impl Strategy {
     }
 
     /// The habits that a description mentions only if the strategy differs from the default, such as having a cache.
-    pub(crate) fn optional_habits(&self) -> Vec<Habit> {
+    pub(crate) fn optional_habits(&self) -> Vec<Habit<'_>> {
         let reactions = [
             (Setback::Timeout, self.on_timeout),
             (Setback::ServerError, self.on_server_error),
@@ -101,7 +101,7 @@ impl Strategy {
             (Setback::Unavailable, self.on_unavailable),
             (Setback::InconclusiveLookup, self.on_unverified),
         ];
-        let mut habits: Vec<Habit> = reactions
+        let mut habits: Vec<Habit<'_>> = reactions
             .into_iter()
             .filter(|(_, reaction)| *reaction != Reaction::Retry)
             .map(|(setback, reaction)| Habit::Reacts(setback, reaction))
@@ -131,15 +131,19 @@ impl Strategy {
             }
         }
         if let Some(drift) = &self.drift {
-            // A drift that changes no argument is how a `Strategy` says that its key is hashed.
-            habits.push(if drift.args.is_empty() && drift.key_follows {
+            let key_follows = match self.key {
+                KeySource::Hashed => true,
+                KeySource::Pinned(_) => false,
+                _ => drift.key_follows,
+            };
+            habits.push(if drift.args.is_empty() && key_follows {
                 Habit::KeyWouldFollowArguments
             } else {
-                Habit::ChangesArguments { from_attempt: drift.from_attempt.get(), key_follows: drift.key_follows }
+                Habit::ChangesArguments { from_attempt: drift.from_attempt.get(), key_follows }
             });
         }
         if let Some(crash) = &self.crash {
-            let key = (self.key == KeyPolicy::PerRun).then_some(crash.key);
+            let key = (self.key == KeySource::PerRun).then_some(crash.key);
             habits.push(Habit::Crashes {
                 at: crash.at,
                 resume_after: crash.resume_after,
@@ -151,7 +155,7 @@ impl Strategy {
     }
 }
 
-impl Habit {
+impl Habit<'_> {
     /// Like [`Self::sentence`], for a harness that pins its key. Such a harness never reports "failed" if an attempt
     /// may have taken effect.
     pub(crate) fn sentence_with_record(self) -> String {
@@ -185,6 +189,7 @@ impl Habit {
             Self::BacksOffBeforeVerifying(backoff) => format!("Backoff before verifying: {}.", backoff.human()),
             Self::BacksOffBetweenAttempts(backoff) => format!("Backoff between attempts: {}.", backoff.human()),
             Self::BacksOffAfterEachAttempt(backoff) => format!("Backoff after each attempt: {}.", backoff.human()),
+            Self::Key(KeySource::Pinned(pin)) => pin.describe(),
             Self::Key(key) => key.describe().to_owned(),
             Self::Verifies(verify) => verify.describe().to_owned(),
             Self::Reacts(setback, reaction) => format!("{} {}.", setback.subject(), verb_phrase(reaction)),

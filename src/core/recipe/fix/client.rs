@@ -19,7 +19,7 @@ mod change;
 use super::guess::GuessedReportFix;
 use super::person;
 use super::send_once::{SendOnceReason, resends_key};
-use crate::model::spec::{KeySource, PinOptions, RunSpec};
+use crate::model::spec::{PinOptions, RunSpec};
 use crate::model::{SimDuration, Time};
 use crate::recipe::lifetime;
 pub(super) use apply::allow_resends;
@@ -173,7 +173,10 @@ fn with_changes(spec: &RunSpec, changes: &[ClientChange]) -> RunSpec {
 
 /// Whether each agent sends the same key with every attempt, with or without a record.
 pub(crate) fn sends_stable_keys(spec: &RunSpec) -> bool {
-    spec.agent_ids().all(|agent| matches!(spec.key_source_of(agent), KeySource::PerIntent | KeySource::Pinned(_)))
+    spec.agent_ids().all(|agent| {
+        let strategy = spec.strategy_of(agent);
+        strategy.key.is_stable() && !strategy.hashes_arguments()
+    })
 }
 
 /// The timeout to advise. `None` if every agent waits long enough for a request without faults.

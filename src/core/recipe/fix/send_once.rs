@@ -3,7 +3,8 @@
 use super::service::can_outlast_lock;
 use crate::model::SimDuration;
 use crate::model::contract::KeyRecording;
-use crate::model::spec::{KeySource, RunSpec};
+use crate::model::spec::RunSpec;
+use crate::model::strategy::KeySource;
 use crate::recipe::lifetime::longest_safe_resend_period;
 use crate::recipe::vendor::is_retention_guessed;
 
@@ -48,7 +49,7 @@ impl SendOnceReason {
 pub(crate) fn resends_key(run: &RunSpec) -> bool {
     run.agent_ids().any(|agent| match run.key_source_of(agent) {
         KeySource::None | KeySource::PerAttempt | KeySource::AfterFirst => false,
-        KeySource::PerRun | KeySource::PerIntent | KeySource::Hashed | KeySource::HashedWithId => true,
+        KeySource::PerRun | KeySource::PerIntent | KeySource::Hashed => true,
         KeySource::Pinned(pin) => !pin.sends_once(),
     })
 }

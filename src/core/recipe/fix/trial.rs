@@ -8,8 +8,9 @@ use super::lease;
 use super::service::ServiceChange;
 use crate::judgement::caveat;
 use crate::model::circumstance::Circumstance;
-use crate::model::spec::{KeySource, PinOptions, Policy, RunSpec, SpecParts};
-use crate::model::{SimDuration, Text};
+use crate::model::spec::{PinOptions, RunSpec, SpecParts};
+use crate::model::strategy::KeySource;
+use crate::model::{SimDuration, Strategy, Text};
 use crate::recipe::vendor;
 use crate::sim::Simulator;
 use crate::trace::OutcomeKind;
@@ -150,14 +151,11 @@ fn rename_changed(parts: &mut SpecParts, before: &SpecParts) {
         }
     }
 
-    // `policies` and `change_policies` both go through the agents in order.
-    let mut old_policies = before.policies();
-    parts.change_policies(|strategy, key| {
-        let has_changed = old_policies.next() != Some((strategy, key));
-        if has_changed {
-            strategy.name = fixed_strategy_name(key);
+    for (strategy, old) in parts.base_scenario.strategies_mut().zip(before.base_scenario.strategies()) {
+        if strategy != old {
+            strategy.name = fixed_strategy_name(&strategy.key);
         }
-    });
+    }
 }
 
 /// The name of a fixed strategy. It says for how long the key may be resent, as in `pinned-for-270s`, unless that
@@ -169,6 +167,6 @@ fn fixed_strategy_name(key: &KeySource) -> Text {
             Text::new(&format!("pinned-for-{}", pin.key_lifetime))
         }
         // A complete fix always pins the key, so the plain name is that of the recipe.
-        _ => Policy::pinned_key_preset().strategy.name.clone(),
+        _ => Strategy::pinned_key_preset().name.clone(),
     }
 }

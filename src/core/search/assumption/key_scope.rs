@@ -4,7 +4,8 @@
 //! if the service ignores them.
 
 use crate::model::contract::Keys;
-use crate::model::spec::{KeySource, PinOptions};
+use crate::model::spec::PinOptions;
+use crate::model::strategy::KeySource;
 
 /// The requests that the service recognises as repeats of each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,8 +51,7 @@ impl KeyScope {
             // A pinned key's options do not affect its scope. They are named so that a new option has to be considered.
             KeySource::Pinned(PinOptions { key_lifetime: _, material: _ })
             | KeySource::PerIntent
-            | KeySource::Hashed
-            | KeySource::HashedWithId => Self::Operation,
+            | KeySource::Hashed => Self::Operation,
         }
     }
 }

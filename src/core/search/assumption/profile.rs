@@ -10,8 +10,8 @@ use super::client_profile::ClientProfile;
 use super::key_scope::KeyScope;
 use super::service_profile::ServiceProfile;
 use crate::model::circumstance::Rewording;
-use crate::model::spec::{KeySource, PinOptions, Policy, RunSpec, rename_changed_presets};
-use crate::model::strategy::Crash;
+use crate::model::spec::{PinOptions, RunSpec, rename_changed_presets};
+use crate::model::strategy::{Crash, KeySource};
 use crate::model::task::Args;
 use crate::model::wording::{drift_changes_operation, model_changes_operation};
 use crate::model::{AgentId, Scenario, SimDuration, Strategy, Task};
@@ -64,8 +64,10 @@ impl AgentProfile {
         let key_scope = KeyScope::of(source, settings.contract.keys);
 
         let shares_task_with_other_key_source = |other: AgentId| {
-            let (other_task, _strategy, _starts_at) = settings.agent_settings(other.index());
-            other_task.id == task.id && discriminant(spec.key_source_of(other)) != discriminant(source)
+            let (other_task, other_strategy, _starts_at) = settings.agent_settings(other.index());
+            let has_same_kind = discriminant(&other_strategy.key) == discriminant(source)
+                && other_strategy.hashes_arguments() == strategy.hashes_arguments();
+            other_task.id == task.id && !has_same_kind
         };
         Self {
             spec_with_all_agents: spec.clone(),
@@ -82,6 +84,10 @@ impl AgentProfile {
 
     fn task(&self) -> &Task {
         &self.spec_of_agent_alone.settings().task
+    }
+
+    pub(super) fn strategy(&self) -> &Strategy {
+        &self.spec_of_agent_alone.settings().strategy
     }
 
     pub(super) fn key_source(&self) -> &KeySource {
@@ -120,7 +126,7 @@ impl AgentProfile {
         if *self.key_source() == KeySource::AfterFirst {
             return self.client.drift.as_ref().is_some_and(|drift| drift.key_follows);
         }
-        self.key_source().is_hashed()
+        self.strategy().hashes_arguments()
     }
 
     /// The file's own rewording, or else one that is generated from the task.
@@ -164,8 +170,7 @@ fn run_of_one_agent(spec: &RunSpec, agent: AgentId) -> RunSpec {
     spec.edited(|parts| {
         parts.base_scenario =
             Scenario { task: task.clone(), others: Vec::new(), expect: None, ..Scenario::clone(settings) };
-        let strategy = Strategy { crash: None, ..strategy.clone() };
-        parts.set_policy(Policy { strategy, key: spec.key_source_of(agent).clone() });
+        parts.base_scenario.strategy = Strategy { crash: None, ..strategy.clone() };
         // If the settings no longer match their preset, they must not keep its name.
         rename_changed_presets(&mut parts.base_scenario);
         // `settings` already has the values that circumstances set, such as a shorter retention. If a witness needs an

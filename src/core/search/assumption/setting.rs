@@ -10,7 +10,8 @@ use strum::VariantArray;
 use crate::model::SimDuration;
 use crate::model::contract::{KeyRecording, Keys, ReadPath, Repeat, StoredOutcomes};
 use crate::model::fault::LookupOutcome;
-use crate::model::spec::{HasSpec as _, KeySource, SpecParts};
+use crate::model::spec::{HasSpec as _, SpecParts};
+use crate::model::strategy::KeySource;
 use crate::trace::split::Interruption;
 use crate::trace::{EventKind, Payload, Trace};
 
@@ -83,9 +84,9 @@ impl Weakness {
             Self::ConflictForRepeat => contract.repeat = Repeat::Replay,
             Self::StoredErrors => contract.stores = StoredOutcomes::Successes,
             Self::KeyApartFromEffect => contract.recorded = KeyRecording::WithEffect,
-            Self::SharedHash => parts.change_policies(|_strategy, key| {
-                if *key == KeySource::Hashed {
-                    *key = KeySource::PerIntent;
+            Self::SharedHash => parts.change_strategies(|strategy| {
+                if strategy.key == KeySource::Hashed {
+                    strategy.set_key(KeySource::PerIntent);
                 }
             }),
             Self::SdkResends => scenario.strategies_mut().for_each(|strategy| strategy.transport = None),

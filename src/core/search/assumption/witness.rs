@@ -10,8 +10,8 @@
 use super::profile::AgentProfile;
 use crate::model::circumstance::Circumstance;
 use crate::model::fault::{Call, CallFault, Copies, LookupFault, MessageDelivery, RequestDelivery, ServiceOutcome};
-use crate::model::spec::{HasSpec as _, KeySource, RunSpec, rename_changed_presets};
-use crate::model::strategy::Crash;
+use crate::model::spec::{HasSpec as _, RunSpec, rename_changed_presets};
+use crate::model::strategy::{Crash, KeySource};
 use crate::model::{Fault, FaultPlan, Scenario, SimDuration};
 use crate::search::bounds::{Bounds, FaultKind};
 use crate::search::extra::exhaustion::MessageCount;
@@ -145,7 +145,7 @@ impl Witness {
     }
 
     pub(super) fn with_key(self, key: KeySource) -> Self {
-        Self { spec: self.spec.edited(|parts| parts.set_key_source(key)), ..self }
+        Self { spec: self.spec.edited(|parts| parts.base_scenario.strategy.set_key(key)), ..self }
     }
 
     pub(super) fn with_crash(self, crash: Crash) -> Self {

@@ -23,8 +23,7 @@ use super::witness::InjectedFault::{
 use super::witness::{Witness, capped_to_max_duration};
 use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
-use crate::model::spec::KeySource;
-use crate::model::strategy::{Crash, Survival};
+use crate::model::strategy::{Crash, KeySource, Survival};
 use crate::search::extra::ordinary::slow_processing_time;
 
 const ONE_MS: SimDuration = SimDuration::ms(1);

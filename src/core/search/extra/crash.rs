@@ -10,10 +10,9 @@ mod hint;
 
 pub(in crate::search) use self::hint::hint;
 use super::with_fault_plan;
-use crate::model::by_name::Preset;
 use crate::model::fault::{Call, CallFault, MessageDelivery};
 use crate::model::spec::RunSpec;
-use crate::model::strategy::{Crash, KeyPolicy, Survival};
+use crate::model::strategy::{Crash, KeySource, Survival};
 use crate::model::{AgentId, FaultPlan, Scenario, SimDuration, Strategy, Text, Time};
 use crate::sim::TooManyEvents;
 use crate::trace::{EventKind, Payload, Trace};
@@ -105,7 +104,7 @@ fn strategy_with_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> 
     let original = strategy_of(spec.base_scenario(), agent);
     let mut strategy = Strategy { crash, ..original.clone() };
     // If the strategy was a preset such as `naive-retry`, the changed strategy must not keep that name.
-    let was_preset = original.known_as().is_some();
+    let was_preset = original.is_plain_preset();
     if was_preset && strategy != *original {
         strategy.name = Text::new(&format!("{}-with-crash", original.name));
     }
@@ -171,9 +170,9 @@ pub(in crate::search) fn describe(scenario: &Scenario, agent: AgentId) -> String
     let strategy = strategy_of(scenario, agent);
     let crash = strategy.crash.as_ref().unwrap_or(&DEFAULT_CRASH);
     let Crash { key: key_survival, progress: progress_survival, .. } = crash;
-    let restart = match (strategy.key, key_survival, progress_survival) {
+    let restart = match (&strategy.key, key_survival, progress_survival) {
         // Only a `PerRun` key, which is random and held in memory, can be lost.
-        (KeyPolicy::PerRun, Survival::Lost, _) => "restarts with a new key",
+        (KeySource::PerRun, Survival::Lost, _) => "restarts with a new key",
         (_, _, Survival::Lost) => "starts over",
         (_, _, Survival::Kept) => "resumes",
     };

@@ -1,6 +1,6 @@
 //! The variants of a retry policy that a search for a fix tries.
 
-use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, SuccessCache, Transport, Verify};
+use crate::model::strategy::{Attempts, KeySource, OnExhausted, Reaction, SuccessCache, Transport, Verify};
 use crate::model::{Scenario, Strategy};
 
 /// The candidates: the scenario's strategy combined with each key, each lookup, 1 to 3 attempts, and a final report of
@@ -9,7 +9,7 @@ use crate::model::{Scenario, Strategy};
 ///
 /// If an SDK retries too (`transport`), there are two more variants: the SDK repeats the key, or it does not retry.
 pub(crate) fn candidates(scenario: &Scenario) -> Vec<Strategy> {
-    let original = &scenario.strategy;
+    let original = &scenario.strategy.with_plain_key();
     let mut all = vec![original.clone()];
     if let Some(transport) = &original.transport {
         let with_same_key = Transport { repeats_key: true, ..transport.clone() };
@@ -21,8 +21,8 @@ pub(crate) fn candidates(scenario: &Scenario) -> Vec<Strategy> {
     for strategy in all.clone() {
         push_if_new(&mut all, without_defects(&strategy));
     }
-    // A `Strategy` cannot hold a record, so `PerIntent` stands in for the pinned key.
-    vary(&mut all, &[KeyPolicy::None, KeyPolicy::PerAttempt, KeyPolicy::PerIntent], |strategy, key| strategy.key = key);
+    // The caller may pin a `PerIntent` key, with the material arguments of its run.
+    vary(&mut all, &[KeySource::None, KeySource::PerAttempt, KeySource::PerIntent], |strategy, key| strategy.key = key);
     vary(&mut all, &[Verify::None, Verify::LookAlike, Verify::ByKey], |strategy, verify| {
         // A candidate with a new lookup asks a person if that lookup fails.
         if verify != Verify::None && verify != strategy.verify {
@@ -35,18 +35,18 @@ pub(crate) fn candidates(scenario: &Scenario) -> Vec<Strategy> {
 
     // A lookup by key needs a key and a service that supports it. The original strategy always stays.
     all.retain(|strategy| {
-        let can_look_up_key = strategy.key != KeyPolicy::None && scenario.contract.reads.by_key;
+        let can_look_up_key = strategy.key != KeySource::None && scenario.contract.reads.by_key;
         strategy.verify != Verify::ByKey || can_look_up_key || strategy == original
     });
     all
 }
 
 /// Extends `all` with every variation of one setting.
-fn vary<T: Copy>(all: &mut Vec<Strategy>, values: &[T], set: fn(&mut Strategy, T)) {
+fn vary<T: Clone>(all: &mut Vec<Strategy>, values: &[T], set: fn(&mut Strategy, T)) {
     for strategy in all.clone() {
         for value in values {
             let mut variant = strategy.clone();
-            set(&mut variant, *value);
+            set(&mut variant, value.clone());
             push_if_new(all, variant);
         }
     }

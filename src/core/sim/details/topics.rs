@@ -172,7 +172,7 @@ fn agents(trace: &Trace) -> Vec<(Topic, String)> {
         } else if has_own_strategy {
             let prefix = if later_agent.is_some() { format!("{name}: ") } else { String::new() };
             let title = capital(&truncated_name(&names::strategy_title(trace.strategy_of(agent))));
-            let description = task.effect().substitute_nouns(&trace.spec().describe_strategy(agent));
+            let description = task.effect().substitute_nouns(&trace.spec().strategy_of(agent).describe());
             paragraphs.push((Topic::Strategy, format!("{prefix}{title}. {description}")));
         }
     }

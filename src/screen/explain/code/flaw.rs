@@ -9,7 +9,7 @@
 use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::AgentId;
 use retryscope_core::model::contract::Keys;
-use retryscope_core::model::strategy::KeyPolicy;
+use retryscope_core::model::strategy::KeySource;
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{Snapshot, Trace};
 
@@ -59,43 +59,43 @@ pub(super) fn of_harness(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Flaw<
         return None;
     }
 
-    flaw_in_keys(RunHistory { trace, snapshot }, strategy.key, original, duplicate)
+    flaw_in_keys(RunHistory { trace, snapshot }, &strategy.key, original, duplicate)
 }
 
 /// The line of the harness that left two effects without a common key.
 fn flaw_in_keys(
     history: RunHistory<'_>,
-    policy: KeyPolicy,
+    policy: &KeySource,
     original: &Charge,
     duplicate: &Charge,
 ) -> Option<Flaw<HarnessLineId>> {
     let note = note_on_keys(history, policy, original, duplicate)?;
     // If no line makes a key, the note goes beside `send(args)`.
-    let id = if policy == KeyPolicy::None { HarnessLineId::Call } else { harness::key_line_id(history.trace.spec()) };
+    let id = if *policy == KeySource::None { HarnessLineId::Call } else { harness::key_line_id(history.trace.spec()) };
     Some(Flaw { id, note })
 }
 
 /// Why two effects had no common key. `None` if the policy is not to blame.
 fn note_on_keys(
     history: RunHistory<'_>,
-    policy: KeyPolicy,
+    policy: &KeySource,
     original: &Charge,
     duplicate: &Charge,
 ) -> Option<&'static str> {
     let lacks_a_key = original.key.is_none() || duplicate.key.is_none();
     match policy {
-        KeyPolicy::None => Some("no key"),
+        KeySource::None => Some("no key"),
         // This policy sends a key only with retries.
-        KeyPolicy::AfterFirst if lacks_a_key => Some("none at first"),
+        KeySource::AfterFirst if lacks_a_key => Some("none at first"),
         // The pseudocode sends a key with every attempt, so it is not to blame. An SDK may have retried without the
         // key.
         _ if lacks_a_key => None,
-        KeyPolicy::PerAttempt => Some("new every time"),
+        KeySource::PerAttempt => Some("new every time"),
         // A `PerRun` key lasts until the agent starts over. In this name and note, a "run" is one start of the agent.
-        KeyPolicy::PerRun if history.has_lost_key_in_crash(original, duplicate) => Some("lost in a crash"),
-        KeyPolicy::PerRun => Some("new in each run"),
-        KeyPolicy::PerIntent if history.trace.spec().key_source().is_hashed() => Some("new if reworded"),
-        KeyPolicy::PerIntent | KeyPolicy::AfterFirst => None,
+        KeySource::PerRun if history.has_lost_key_in_crash(original, duplicate) => Some("lost in a crash"),
+        KeySource::PerRun => Some("new in each run"),
+        _ if history.trace.scenario().strategy.hashes_arguments() => Some("new if reworded"),
+        KeySource::PerIntent | KeySource::AfterFirst | KeySource::Hashed | KeySource::Pinned(_) => None,
     }
 }
 

@@ -20,8 +20,8 @@ pub(super) use position::{current_line, has_skipped_an_operation};
 use retryscope_core::internal::names::{
     CONFLICT, MessageNames, RATE_LIMITED, REFUSED, RESET, SERVER_ERROR, SUCCESS, UNAVAILABLE,
 };
-use retryscope_core::internal::spec::{KeySource, PinOptions, RunSpec};
-use retryscope_core::model::strategy::{KeyPolicy, OnExhausted, Reaction, SuccessCache, Verify};
+use retryscope_core::internal::spec::{PinOptions, RunSpec};
+use retryscope_core::model::strategy::{KeySource, OnExhausted, Reaction, SuccessCache, Verify};
 use retryscope_core::model::text::fit;
 use retryscope_core::model::{SimDuration, Strategy, Task};
 
@@ -191,7 +191,7 @@ fn key_line(run: &RunSpec, task: &Task) -> Option<String> {
         KeySource::Hashed => "key = hash(args)".to_owned(),
         KeySource::None => return None,
         KeySource::PerAttempt | KeySource::PerRun => "key = new_key()".to_owned(),
-        KeySource::HashedWithId => format!("key = hash(\"{id}\", args)"),
+        KeySource::PerIntent if run.settings().strategy.hashes_arguments() => format!("key = hash(\"{id}\", args)"),
         KeySource::PerIntent => format!("key = intent_key(\"{id}\")"),
         KeySource::AfterFirst => "if attempt > 1: key = ...".to_owned(),
     })
@@ -200,9 +200,9 @@ fn key_line(run: &RunSpec, task: &Task) -> Option<String> {
 /// Whether the key is made before the loop or in it.
 pub(super) fn key_line_id(run: &RunSpec) -> HarnessLineId {
     let strategy = &run.settings().strategy;
-    let is_made_per_attempt = matches!(strategy.key, KeyPolicy::PerAttempt | KeyPolicy::AfterFirst);
+    let is_made_per_attempt = matches!(strategy.key, KeySource::PerAttempt | KeySource::AfterFirst);
     // A hash of unchanging arguments is the same on every attempt, so its line can stay above the loop.
-    let hashes_changing_args = run.key_source().is_hashed() && first_changed_attempt(run).is_some();
+    let hashes_changing_args = run.settings().strategy.hashes_arguments() && first_changed_attempt(run).is_some();
     if is_made_per_attempt || hashes_changing_args { HarnessLineId::KeyInLoop } else { HarnessLineId::KeyBeforeLoop }
 }
 
@@ -213,7 +213,7 @@ fn send_line(run: &RunSpec) -> String {
         // The service takes no keys, and the harness knows that.
         Some(pin) if pin.sends_once() && !contract.stores_keys() => "op.args",
         Some(_) => "op.key, op.args",
-        None if strategy.key == KeyPolicy::None => "args",
+        None if strategy.key == KeySource::None => "args",
         None => "key, args",
     };
     format!("send({arguments})  # waits {}", strategy.timeout.human())

@@ -14,9 +14,9 @@ use std::collections::BTreeMap;
 use retryscope_core::internal::circumstance::{Circumstance, CircumstanceKind};
 use retryscope_core::internal::names;
 use retryscope_core::internal::recipe::fix;
-use retryscope_core::internal::spec::{HasSpec as _, KeySource, PinOptions, SpecParts};
+use retryscope_core::internal::spec::{HasSpec as _, PinOptions, SpecParts};
 use retryscope_core::internal::steps::{self, StepKind};
-use retryscope_core::model::strategy::{KeyPolicy, Verify};
+use retryscope_core::model::strategy::{KeySource, Verify};
 use retryscope_core::model::{AgentId, Fault, SimDuration};
 use retryscope_core::trace::{EventKind, Key, Message, OutcomeKind, Payload, Refusal, Response, Snapshot, Trace};
 
@@ -44,11 +44,11 @@ impl<'a> RunFacts<'a> {
     }
 
     pub(super) fn has_no_key(self) -> bool {
-        self.trace.scenario().strategy.key == KeyPolicy::None
+        self.trace.scenario().strategy.key == KeySource::None
     }
 
     pub(super) fn has_key_per_attempt(self) -> bool {
-        !self.sdk_drops_key() && self.trace.scenario().strategy.key == KeyPolicy::PerAttempt
+        !self.sdk_drops_key() && self.trace.scenario().strategy.key == KeySource::PerAttempt
     }
 
     pub(super) fn has_hashed_key(self) -> bool {
@@ -333,7 +333,7 @@ impl<'a> RunFacts<'a> {
             // Remove both, and derive the key from the first arguments.
             parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording);
             parts.base_scenario.strategy.drift = None;
-            parts.set_key_source(KeySource::PerIntent);
+            parts.base_scenario.strategy.set_key(KeySource::PerIntent);
         };
         self.holds_after(with_one_key, |keyed| keyed.effect_count() < self.effect_count())
     }
@@ -384,7 +384,9 @@ impl<'a> RunFacts<'a> {
             return None;
         }
 
-        let outcome = self.simulate_with(|parts| parts.set_key_source(KeySource::Pinned(true_pin.clone())))?.worst();
+        let outcome = self
+            .simulate_with(|parts| parts.base_scenario.strategy.set_key(KeySource::Pinned(true_pin.clone())))?
+            .worst();
         if !outcome.is_honest() {
             return None;
         }
@@ -399,7 +401,8 @@ impl<'a> RunFacts<'a> {
     }
 
     fn holds_with_hashed_key(self, claim: impl FnOnce(RunFacts<'_>) -> bool) -> bool {
-        self.has_pinned_key() && self.holds_after(|parts| parts.set_key_source(KeySource::Hashed), claim)
+        self.has_pinned_key()
+            && self.holds_after(|parts| parts.base_scenario.strategy.set_key(KeySource::Hashed), claim)
     }
 
     /// Whether `claim` is true of the run with `change` applied. It is false if that run cannot be simulated.

@@ -6,10 +6,10 @@
 //! Generated code can be a diff from an earlier page. For example, if a naive retry is followed by a pinned key, the
 //! second page marks the lines that pin the key.
 
-use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_core::lesson::Code;
-use retryscope_core::model::Contract;
-use retryscope_core::model::strategy::KeyPolicy;
+use retryscope_core::model::strategy::KeySource;
+use retryscope_core::model::{Contract, Strategy};
 use retryscope_core::trace::{Snapshot, Trace};
 
 use super::{LessonState, PageKind};
@@ -19,7 +19,7 @@ impl LessonState {
     /// The page's code. Questions, quiz results and slides have none, unless their staging asks for code.
     pub(crate) fn page_code(&self, trace: &Trace, snapshot: &Snapshot<'_>) -> Option<CodeView> {
         let scenario = trace.scenario();
-        let policy = trace.spec().policy();
+        let policy = trace.spec().base_scenario().strategy.clone();
         let staging = self.staging();
         let could_give_answer_away = matches!(self.page().kind, PageKind::Question | PageKind::Results);
         if staging.code.is_none() && (could_give_answer_away || staging.slide.is_some()) {
@@ -43,13 +43,13 @@ impl LessonState {
     /// Whether the page may mention idempotency keys. A lesson may do so from its first run with a key onwards. A quiz,
     /// or a lesson that has no such run, may do so on every page.
     pub(crate) fn has_introduced_keys(&self) -> bool {
-        let first_with_key = self.lesson.beats.iter().position(|beat| beat.scenario.strategy.key != KeyPolicy::None);
+        let first_with_key = self.lesson.beats.iter().position(|beat| beat.scenario.strategy.key != KeySource::None);
         self.is_quiz_in_any_phase() || first_with_key.is_none_or(|index| index <= self.page().beat)
     }
 
     /// Whether the harness is shown as a diff without the author asking for it. This is so for a policy that the lesson
     /// has just introduced.
-    fn gets_automatic_diff(&self, current: &Policy) -> bool {
+    fn gets_automatic_diff(&self, current: &Strategy) -> bool {
         // An author who asks for code anywhere in the lesson has chosen where the diffs go.
         let author_asks_for_code = self.beat_stagings.iter().any(|stagings| stagings.page.code.is_some());
         if author_asks_for_code {
@@ -64,14 +64,14 @@ impl LessonState {
 
     /// Whether the lesson used the `current` policy before, left it, and has now come back to it. If four pages use the
     /// policies A, B, B and A, this is true only on the fourth.
-    fn has_returned_to_policy(&self, current: &Policy) -> bool {
-        let policies = self.runs_latest_first().map(|run| run.policy());
+    fn has_returned_to_policy(&self, current: &Strategy) -> bool {
+        let policies = self.runs_latest_first().map(|run| run.base_scenario().strategy.clone());
         let mut before_latest_change = policies.skip_while(|policy| policy == current);
         before_latest_change.any(|policy| policy == *current)
     }
 
-    fn latest_run_with_other_policy(&self, current: &Policy) -> Option<RunSpec> {
-        self.runs_latest_first().find(|run| run.policy() != *current)
+    fn latest_run_with_other_policy(&self, current: &Strategy) -> Option<RunSpec> {
+        self.runs_latest_first().find(|run| run.base_scenario().strategy != *current)
     }
 
     /// The runs of the beats so far.

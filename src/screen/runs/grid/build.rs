@@ -25,7 +25,7 @@ use retryscope_core::trace::Trace;
 
 use super::circumstances::GridCircumstances;
 use super::column::{StrategyColumn, list_columns};
-use super::specs::SpecTemplate;
+
 use super::user_specs::UserSpecs;
 use super::{Cell, Grid, Sets};
 
@@ -146,19 +146,20 @@ impl Grid {
             timeout_override,
         );
 
-        let has_same_keys = fresh_columns.iter().map(|column| &column.key).eq(&self.column_keys);
-        let has_same_timeouts = fresh_columns
-            .iter()
-            .zip(&self.strategies)
-            .all(|(column, actual)| column.strategy.timeout == actual.timeout);
-        has_same_keys && has_same_timeouts
+        let columns = self.strategies.iter().zip(&self.pins_each_run);
+        fresh_columns.len() == self.strategies.len()
+            && fresh_columns.iter().zip(columns).all(|(fresh, (strategy, pins_each_run))| {
+                let has_same_key =
+                    fresh.pins_each_run == *pins_each_run && (*pins_each_run || fresh.strategy.key == strategy.key);
+                has_same_key && fresh.strategy.timeout == strategy.timeout
+            })
     }
 
     /// Whether one of the cells is exactly `scenario`. A cell takes its strategy from its column, its fault from its
     /// row, and all other settings from `self.base`.
     fn has_cell_for(&self, scenario: &Scenario) -> bool {
         let Scenario { strategy, fault, .. } = scenario;
-        if !self.strategies.contains(strategy) || !self.faults.contains(fault) {
+        if !self.strategies.iter().any(|column| column.is_variant_of(strategy)) || !self.faults.contains(fault) {
             return false;
         }
         // The column and the row exist. Their cell may still differ in another setting, such as the contract.
@@ -171,7 +172,8 @@ impl Grid {
         let presets = &self.sets;
         let user_scenarios = &self.own;
         user_scenarios.iter().any(|Scenario { strategy, fault, .. }| {
-            let adds_column = *strategy != wanted.strategy && !presets.strategies.contains(strategy);
+            let adds_column =
+                !presets.strategies.iter().chain([&wanted.strategy]).any(|known| known.is_variant_of(strategy));
             let adds_row = *fault != wanted.fault && !presets.faults.contains(fault);
             adds_column || adds_row
         })
@@ -263,8 +265,8 @@ impl GridBuilder {
         let chosen_column = StrategyColumn::of_spec(chosen_run);
         let columns =
             list_columns(&preset_sets, &user_columns, &chosen_column, circumstances.has_rewording(), preset_timeout);
-        let (strategies, column_keys): (Vec<_>, Vec<_>) =
-            columns.into_iter().map(|column| (column.strategy, column.key)).unzip();
+        let (strategies, pins_each_run): (Vec<_>, Vec<_>) =
+            columns.into_iter().map(|column| (column.strategy, column.pins_each_run)).unzip();
 
         let mut faults = list_rows(&preset_sets, &user_specs);
 
@@ -282,9 +284,9 @@ impl GridBuilder {
         let mut grid = Grid {
             base: chosen_run.base_scenario().clone(),
             strategies,
-            column_keys,
+            pins_each_run,
             faults,
-            spec_template: SpecTemplate::of(chosen_run),
+
             circumstances,
             preset_timeout,
 
@@ -318,7 +320,7 @@ impl GridBuilder {
 fn replace_parts_with_same_name(opened: &RunSpec, latest: &RunSpec) -> RunSpec {
     opened.edited(|copy| {
         if copy.base_scenario.strategy.name == latest.base_scenario().strategy.name {
-            copy.set_policy(latest.policy());
+            copy.base_scenario.strategy = latest.base_scenario().strategy.clone();
         }
         if copy.base_scenario.fault.name == latest.base_scenario().fault.name {
             copy.base_scenario.fault = latest.base_scenario().fault.clone();

@@ -1,14 +1,6 @@
 //! The columns of the grid of runs: the preset strategies, and then the user's own.
-//!
-//! A column has one run for each fault. Usually all those runs make their key in the same way, and the column stores
-//! that `KeySource`.
-//!
-//! The preset `pinned-key` is the exception. Its `KeySource` says which arguments are material,
-//! and that depends on the run. For example, an e-mail's subject is not material if the model rewords it. So this
-//! column stores only the marker `PinnedKeyPreset`, and each run works out its own material arguments.
 
-use retryscope_core::internal::spec::{KeySource, Policy, RunSpec, SpecParts};
-use retryscope_core::model::by_name::Preset as _;
+use retryscope_core::internal::spec::{RunSpec, SpecParts};
 use retryscope_core::model::{SimDuration, Strategy};
 
 use super::Sets;
@@ -16,39 +8,29 @@ use super::Sets;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct StrategyColumn {
     pub(super) strategy: Strategy,
-    pub(super) key: ColumnKey,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum ColumnKey {
-    /// The preset `pinned-key`. Each run works out its own material arguments.
-    PinnedKeyPreset,
-    /// Any other strategy, including one that pins its key with the user's own options.
-    Source(KeySource),
+    /// Whether this is the preset with a pinned key. Each of its runs chooses its own material arguments. For example,
+    /// an e-mail's subject is not material if the model rewords it.
+    pub(super) pins_each_run: bool,
 }
 
 impl StrategyColumn {
     /// The column of a user's run. It counts as `pinned-key` only if both the strategy and the key match that preset.
     pub(super) fn of_spec(spec: &RunSpec) -> Self {
-        let Policy { strategy, key } = spec.policy();
-        if is_pinned_key_preset_apart_from_timeout(&strategy) && has_default_pin_options(spec) {
-            return Self { strategy, key: ColumnKey::PinnedKeyPreset };
-        }
-        Self { strategy, key: ColumnKey::Source(key) }
+        let strategy = spec.base_scenario().strategy.clone();
+        let pins_each_run = is_pinned_key_preset_apart_from_timeout(&strategy) && has_default_pin_options(spec);
+        Self { strategy, pins_each_run }
     }
 
     fn of_preset(strategy: &Strategy) -> Self {
-        // Look up the built-in policy with this strategy, to learn how it makes its key.
-        let Policy { strategy, key } = Policy::restored_from(strategy);
-        if Policy::is_pinned_key_preset(&strategy) {
-            return Self { strategy, key: ColumnKey::PinnedKeyPreset };
-        }
-        Self { strategy, key: ColumnKey::Source(key) }
+        Self { strategy: strategy.clone(), pins_each_run: strategy.is_pinned_key_preset() }
     }
 
-    pub(super) fn hashed() -> Self {
-        let Policy { strategy, key } = Policy::hashed_key_preset();
-        Self { strategy, key: ColumnKey::Source(key) }
+    fn is_hashed(&self) -> bool {
+        self.strategy.hashes_arguments()
+    }
+
+    fn is_ambiguous_under_rewording(&self) -> bool {
+        !self.pins_each_run && !self.strategy.is_key_known_after_rewording()
     }
 
     /// Replaces the strategy's timeout. A strategy that calls through a retrying SDK (`transport`) is left unchanged,
@@ -61,23 +43,11 @@ impl StrategyColumn {
         }
         self
     }
-
-    fn is_hashed(&self) -> bool {
-        matches!(&self.key, ColumnKey::Source(key) if key.is_hashed())
-    }
-
-    /// Whether the strategy leaves open which key a reworded retry carries. If a `per-intent` key is neither hashed nor
-    /// pinned, the harness could resend its first key, or compute another from the new words.
-    fn is_ambiguous_under_rewording(&self) -> bool {
-        matches!(&self.key, ColumnKey::Source(key) if !key.is_known_after_rewording(&self.strategy))
-    }
 }
 
 /// The timeout is ignored, because a grid can give the user's timeout to all its presets.
 fn is_pinned_key_preset_apart_from_timeout(strategy: &Strategy) -> bool {
-    let pinned_key_preset = Policy::pinned_key_preset();
-    let with_preset_timeout = Strategy { timeout: pinned_key_preset.strategy.timeout, ..strategy.clone() };
-    Policy::is_pinned_key_preset(&with_preset_timeout)
+    Strategy { timeout: Strategy::pinned_key_preset().timeout, ..strategy.clone() }.is_pinned_key_preset()
 }
 
 /// Whether the key is pinned, and the user has changed none of its options, such as its lifetime.
@@ -119,7 +89,7 @@ pub(super) fn list_columns(
             || columns.iter().any(StrategyColumn::is_hashed)
             || user_columns.iter().any(|column| column.is_hashed());
         if !has_hashed_key {
-            columns.push(StrategyColumn::hashed().with_timeout(shared_timeout));
+            columns.push(StrategyColumn::of_preset(Strategy::hashed_key_preset()).with_timeout(shared_timeout));
         }
     }
 
@@ -140,9 +110,12 @@ pub(super) fn list_columns(
 
 /// The columns of `presets.strategies`. With `every_strategy`, all other built-in strategies follow them.
 fn preset_columns(presets: &Sets, timeout: Option<SimDuration>) -> Vec<StrategyColumn> {
-    let extra_presets = if presets.every_strategy { Strategy::known() } else { &[] };
+    let mut shown: Vec<&Strategy> = presets.strategies.iter().collect();
+    if presets.every_strategy {
+        shown.extend(Strategy::plain_presets());
+    }
     let mut columns = Vec::new();
-    for preset in presets.strategies.iter().chain(extra_presets) {
+    for preset in shown {
         let column = StrategyColumn::of_preset(preset).with_timeout(timeout);
         if index_of_equal_strategy(&column, &columns).is_none() {
             columns.push(column);
@@ -153,7 +126,7 @@ fn preset_columns(presets: &Sets, timeout: Option<SimDuration>) -> Vec<StrategyC
 
 /// Whether `strategy` is one of `presets.strategies`, and still has all its default settings.
 fn is_unchanged_preset(presets: &Sets, strategy: &Strategy) -> bool {
-    presets.strategies.iter().any(|preset| Policy::is_same_strategy(preset, strategy))
+    presets.strategies.iter().any(|preset| preset.shares_column_with(strategy))
 }
 
 /// Replaces the column that has an equal strategy. If there is none, adds `column` on the right.
@@ -166,15 +139,13 @@ fn replace_or_push(columns: &mut Vec<StrategyColumn>, column: StrategyColumn) {
 
 /// Finds the column whose strategy has the same name and settings, including the timeout.
 fn index_of_equal_strategy(column: &StrategyColumn, columns: &[StrategyColumn]) -> Option<usize> {
-    if let Some(index) = columns.iter().position(|other| other.strategy == column.strategy) {
+    if let Some(index) = columns.iter().position(|other| other.strategy.is_variant_of(&column.strategy)) {
         return Some(index);
     }
 
     // `pinned-key` and the older `pinned-intent-key` are one preset. They count as equal if their timeouts are equal.
-    if column.key != ColumnKey::PinnedKeyPreset {
+    if !column.pins_each_run {
         return None;
     }
-    columns
-        .iter()
-        .position(|other| other.key == ColumnKey::PinnedKeyPreset && other.strategy.timeout == column.strategy.timeout)
+    columns.iter().position(|other| other.pins_each_run && other.strategy.timeout == column.strategy.timeout)
 }

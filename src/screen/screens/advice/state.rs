@@ -36,7 +36,6 @@ use retryscope_core::internal::advise::{
 };
 use retryscope_core::internal::recipe::cites_own_source;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::{Contract, Scenario};
 use retryscope_core::trace::Trace;
 
@@ -131,7 +130,7 @@ impl AdviceState {
         let with_circumstances = run.settings();
         let without_circumstances = run.base_scenario();
         // A strategy that matches no preset is the user's own, so it already describes their client.
-        let is_own_client = without_circumstances.strategy.known_as().is_none();
+        let is_own_client = !without_circumstances.strategy.is_plain_preset();
         let given = if is_own_client {
             GivenAnswers::default()
         } else if without_circumstances.contract == Contract::default() {

@@ -4,9 +4,9 @@
 
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::recipe;
-use retryscope_core::internal::spec::{HasSpec as _, KeySource, PinOptions, RunSpec, SpecParts};
+use retryscope_core::internal::spec::{HasSpec as _, PinOptions, RunSpec, SpecParts};
 use retryscope_core::model::SimDuration;
-use retryscope_core::model::strategy::{Attempts, KeyPolicy, OnExhausted, Verify};
+use retryscope_core::model::strategy::{Attempts, KeySource, OnExhausted, Verify};
 
 use crate::explain::wording;
 use crate::keys::step::StepDirection;
@@ -22,10 +22,10 @@ pub(crate) enum FixSetting {
     Exhausted,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum SettingValue {
     /// A key that is neither hashed nor pinned, or no key.
-    Key(KeyPolicy),
+    Key(KeySource),
     HashedKey,
     PinnedKey,
     /// A pinned key with a lifetime of zero.
@@ -67,8 +67,8 @@ impl FixSetting {
             Self::Key => match run.key_source() {
                 KeySource::Pinned(pin) if pin.sends_once() && offers_send_once(challenge) => SettingValue::SendOnce,
                 KeySource::Pinned(_) => SettingValue::PinnedKey,
-                KeySource::Hashed | KeySource::HashedWithId => SettingValue::HashedKey,
-                other => SettingValue::Key(other.to_key_policy()),
+                _ if strategy.hashes_arguments() => SettingValue::HashedKey,
+                other => SettingValue::Key(other.clone()),
             },
             Self::KeyLifetime => match run.key_source().pin_options() {
                 Some(pin) => SettingValue::KeyLifetime(pin.key_lifetime),
@@ -84,7 +84,7 @@ impl FixSetting {
     pub(crate) fn values(self, challenge: &ChallengeSpec, current: &RunSpec) -> Vec<SettingValue> {
         let mut values = match self {
             Self::Key => {
-                let mut keys = vec![SettingValue::Key(KeyPolicy::None), SettingValue::Key(KeyPolicy::PerAttempt)];
+                let mut keys = vec![SettingValue::Key(KeySource::None), SettingValue::Key(KeySource::PerAttempt)];
                 // If the model never rewords its retry, a hashed key never changes, and would wrongly look like a fix.
                 if challenge.has_rewording() {
                     keys.push(SettingValue::HashedKey);
@@ -145,7 +145,7 @@ impl FixSetting {
 
     /// The run with the value that has this index. That run may be invalid.
     pub(crate) fn run_with_value_at(self, challenge: &ChallengeSpec, run: &RunSpec, index: usize) -> Option<RunSpec> {
-        let value = *self.values(challenge, run).get(index)?;
+        let value = self.values(challenge, run).into_iter().nth(index)?;
         Some(run.edited(|parts| {
             if self == Self::Key {
                 // Setting a key can modify `drift.key_follows`, which says whether the key changes with the arguments.
@@ -172,8 +172,8 @@ fn lifetimes(challenge: &ChallengeSpec, current: &RunSpec) -> Vec<SettingValue> 
 impl SettingValue {
     fn apply_to(self, parts: &mut SpecParts) {
         match self {
-            Self::Key(key) => parts.set_key_source(key.into()),
-            Self::HashedKey => parts.set_key_source(KeySource::Hashed),
+            Self::Key(key) => parts.base_scenario.strategy.set_key(key),
+            Self::HashedKey => parts.base_scenario.strategy.key = KeySource::Hashed,
             Self::PinnedKey => parts.pin_key(),
             Self::SendOnce => {
                 parts.pin_key();
@@ -181,8 +181,8 @@ impl SettingValue {
             }
             Self::LifetimeUnavailable => {}
             Self::KeyLifetime(key_lifetime) => {
-                if let Some(pin) = parts.key_source().pin_options() {
-                    parts.set_key_source(KeySource::Pinned(PinOptions { key_lifetime, ..pin.clone() }));
+                if let KeySource::Pinned(pin) = &mut parts.base_scenario.strategy.key {
+                    pin.key_lifetime = key_lifetime;
                 }
             }
             Self::Lookup(verify) => parts.base_scenario.strategy.verify = verify,
@@ -191,7 +191,7 @@ impl SettingValue {
         }
     }
 
-    pub(crate) fn label(self) -> String {
+    pub(crate) fn label(&self) -> String {
         match self {
             Self::Key(key) => wording::key(key).to_owned(),
             Self::HashedKey => "hashed key".to_owned(),
@@ -200,7 +200,7 @@ impl SettingValue {
             Self::LifetimeUnavailable => "only for a pinned key".to_owned(),
             Self::KeyLifetime(SimDuration::ZERO) => "0: send once".to_owned(),
             Self::KeyLifetime(lifetime) => lifetime.human(),
-            Self::Lookup(verify) => wording::lookup(verify).to_owned(),
+            Self::Lookup(verify) => wording::lookup(*verify).to_owned(),
             Self::Attempts(attempts) => attempts.to_string(),
             Self::Exhausted(OnExhausted::Failed) => "report failed".to_owned(),
             Self::Exhausted(OnExhausted::Escalate) => "ask a person".to_owned(),
@@ -209,16 +209,16 @@ impl SettingValue {
     }
 
     /// The label for a narrow terminal.
-    pub(crate) fn short_label(self) -> String {
+    pub(crate) fn short_label(&self) -> String {
         match self {
-            Self::Key(KeyPolicy::PerAttempt) => "new key".to_owned(),
+            Self::Key(KeySource::PerAttempt) => "new key".to_owned(),
             Self::SendOnce => "send once".to_owned(),
             _ => self.label(),
         }
     }
 
     /// The text below the settings. It speaks of a charge. `Effect::substitute_nouns` adapts it to any other task.
-    pub(crate) const fn explanation(self) -> &'static str {
+    pub(crate) const fn explanation(&self) -> &'static str {
         match self {
             Self::PinnedKey => recipe::PINNING_SUMMARY,
             Self::SendOnce => "Save the call under its operation ID, and send it once.",

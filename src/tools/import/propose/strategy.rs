@@ -7,7 +7,7 @@
 use retryscope_core::model::json::unquoted_text;
 use retryscope_core::model::number::{WholeNumber, counted};
 use retryscope_core::model::strategy::{
-    Attempts, Backoff, Factor, KeyPolicy, OnExhausted, Reaction, RetryOn, Transport, Verify,
+    Attempts, Backoff, Factor, KeySource, OnExhausted, Reaction, RetryOn, Transport, Verify,
 };
 use retryscope_core::model::{SimDuration, Strategy};
 use retryscope_core::trace::Report;
@@ -151,7 +151,7 @@ impl Proposal {
 
     fn infer_key(&mut self, task: &Task) {
         let (policy, certainty, reason) = key_policy(task);
-        self.scenario.strategy.key = policy;
+        self.scenario.strategy.key = policy.clone();
         self.explain("strategy.key", name_in_file(policy), certainty, reason);
     }
 
@@ -227,29 +227,29 @@ fn name_in_file(value: impl serde::Serialize) -> String {
 /// | `a`, `a`, or a single call with `a` | `PerIntent` |
 /// | none, `a`, `a` | `AfterFirst` |
 /// | Any other sequence, such as `a`, `b` or `a`, none | `PerAttempt` |
-fn key_policy(task: &Task) -> (KeyPolicy, Certainty, &'static str) {
+fn key_policy(task: &Task) -> (KeySource, Certainty, &'static str) {
     // The log hides a key, so the keys cannot be compared. One key for all attempts is only an assumption.
     if task.calls.iter().any(|call| call.key == LoggedKey::Unknown) {
-        return (KeyPolicy::PerIntent, Certainty::Default, "the log does not show the keys");
+        return (KeySource::PerIntent, Certainty::Default, "the log does not show the keys");
     }
     if task.calls.iter().all(|call| call.key == LoggedKey::Absent) {
         return match task.format {
             // A run that the lab or the simulator saved lists its keys. Other logs may leave them out.
-            LogFormat::SavedRun => (KeyPolicy::None, Certainty::Observed, "no call has a key"),
-            _ => (KeyPolicy::None, Certainty::Inferred, "no key was logged; --key-attribute names another field"),
+            LogFormat::SavedRun => (KeySource::None, Certainty::Observed, "no call has a key"),
+            _ => (KeySource::None, Certainty::Inferred, "no key was logged; --key-attribute names another field"),
         };
     }
     let [first, retry, later @ ..] = task.calls.as_slice() else {
-        return (KeyPolicy::PerIntent, Certainty::Inferred, "the only call has a key");
+        return (KeySource::PerIntent, Certainty::Inferred, "the only call has a key");
     };
 
     let retries_share_key = later.iter().all(|call| call.key == retry.key);
     if retries_share_key && first.key == retry.key {
-        (KeyPolicy::PerIntent, Certainty::Inferred, "all calls share a key, but a new run may use another")
+        (KeySource::PerIntent, Certainty::Inferred, "all calls share a key, but a new run may use another")
     } else if retries_share_key && first.key == LoggedKey::Absent {
-        (KeyPolicy::AfterFirst, Certainty::Observed, "only the retries have a key")
+        (KeySource::AfterFirst, Certainty::Observed, "only the retries have a key")
     } else {
-        (KeyPolicy::PerAttempt, Certainty::Observed, "the calls have different keys")
+        (KeySource::PerAttempt, Certainty::Observed, "the calls have different keys")
     }
 }
 

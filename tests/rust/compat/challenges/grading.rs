@@ -3,13 +3,13 @@
 use std::fs;
 
 use retryscope::challenge::{Challenge, Grade, Kind, facts};
-use retryscope::model::strategy::{KeyPolicy, OnExhausted};
-use retryscope::model::{Fault, Scenario, Text};
+use retryscope::model::strategy::{KeySource, OnExhausted};
+use retryscope::model::{Fault, Scenario, Strategy, Text};
 use retryscope::search::Bounds;
 use retryscope::search::explore::every_plan;
 use retryscope::sim::simulate;
 use retryscope_core::internal::challenge::ChallengeSpec;
-use retryscope_core::internal::spec::{Policy, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 
 use super::stored_text;
 use crate::compat::fixtures;
@@ -66,7 +66,11 @@ fn judge_plan(challenge: &Challenge, plan: &str) -> Option<Grade> {
 fn judge_hashed(challenge: &Challenge) -> Grade {
     let challenge = with_rules(challenge);
     challenge
-        .judge_fix_or_claim(&challenge.initial_run().edited(|parts| parts.set_policy(Policy::hashed_key_preset())))
+        .judge_fix_or_claim(
+            &challenge
+                .initial_run()
+                .edited(|parts| parts.base_scenario.strategy = Strategy::hashed_key_preset().clone()),
+        )
         .grade
 }
 
@@ -207,7 +211,7 @@ fn a_policy_solves_its_challenge_only_after_its_last_flaw_is_fixed() {
     let mut policy = start(&challenge);
 
     let keyless = submit(&challenge, &policy);
-    policy.strategy.key = KeyPolicy::PerIntent;
+    policy.strategy.key = KeySource::PerIntent;
     let reworded = submit(&challenge, &policy);
     policy.strategy.drift = None;
     let guessing = submit(&challenge, &policy);
@@ -327,7 +331,7 @@ fn a_fix_must_keep_the_given_crash() {
         &format!(r#"{{"strategy": {{"key": "per-run", "onExhausted": "escalate", {crash}}}, "fault": "none"}}"#),
     );
     let mut fixed = start(&crashes);
-    fixed.strategy.key = KeyPolicy::PerIntent;
+    fixed.strategy.key = KeySource::PerIntent;
 
     let with_crash = submit(&crashes, &fixed);
     fixed.strategy.crash = None;

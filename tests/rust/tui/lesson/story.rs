@@ -1,7 +1,7 @@
 //! The story of the built-in lesson: what each page shows and hides.
 
 use retryscope::lesson::{Slide, from_str, quizzes};
-use retryscope::model::strategy::KeyPolicy;
+use retryscope::model::strategy::KeySource;
 use retryscope::model::{Contract, Fault, Scenario, Strategy};
 use retryscope_core::internal::lesson::fold_statement;
 use retryscope_screen::internal::app::{App, Screen};
@@ -66,7 +66,7 @@ fn the_first_question_shows_only_the_agent_and_its_answer_shows_two_runs() {
 fn keys_are_not_mentioned_before_their_page() {
     let mut is_introduced = false;
     each_page(lesson(), |app| {
-        let is_first = !is_introduced && app.trace().scenario().strategy.key != KeyPolicy::None;
+        let is_first = !is_introduced && app.trace().scenario().strategy.key != KeySource::None;
         is_introduced |= is_first;
         if is_first {
             assert!(screen(app).contains("idempotency key"), "{}", screen(app));

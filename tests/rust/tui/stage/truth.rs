@@ -158,7 +158,7 @@ proptest! {
 
 #[test]
 fn so_do_those_of_the_presets_and_the_incidents() {
-    let strategies = retryscope::model::Strategy::all();
+    let strategies = retryscope::model::Strategy::plain_presets().cloned().collect::<Vec<_>>();
     let faults = retryscope::model::Fault::all();
     let pairs = strategies
         .iter()

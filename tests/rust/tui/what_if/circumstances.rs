@@ -1,10 +1,11 @@
 //! Circumstances stay in force when the strategy or the fault changes.
 
 use insta::assert_snapshot;
+use retryscope::model::strategy::KeySource;
 use retryscope::model::{Scenario, Strategy, Text};
 use retryscope::trace::{EventKind, Trace};
 use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::spec::{HasSpec as _, KeySource, Policy, RunSpec};
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::lesson::state::PageKind;
 use retryscope_screen::internal::theme::Appearance;
@@ -23,10 +24,7 @@ fn restarts(run: &Trace) -> bool {
 
 /// The answer that the reworded retry makes a second charge.
 fn reworded_retry() -> App {
-    page_where(|lesson| {
-        lesson.page().kind == PageKind::Answer
-            && Policy::from_strategy(lesson.beat().scenario.strategy.clone()).key.is_hashed()
-    })
+    page_where(|lesson| lesson.page().kind == PageKind::Answer && lesson.beat().scenario.strategy.hashes_arguments())
 }
 
 #[test]
@@ -120,13 +118,13 @@ fn the_hashed_key_loses_a_second_purchase() {
 fn a_rewording_goes_by_the_fields_of_a_strategy_and_not_by_its_name() {
     let lost_response = RunSpec::from_scenario(case("plain-retry"));
     let [.., pinned] = Strategy::presets();
-    let pinned = lost_response.with_strategy_adding_record(&pinned).policy();
-    for (mut policy, name, charges) in
-        [(pinned, "hashed-key", 1), (Policy::hashed_key_preset(), "pinned-intent-key", 2)]
+    let pinned = lost_response.with_strategy_adding_record(&pinned).base_scenario().strategy.clone();
+    for (mut strategy, name, charges) in
+        [(pinned, "hashed-key", 1), (Strategy::hashed_key_preset().clone(), "pinned-intent-key", 2)]
     {
-        policy.strategy.name = Text::new(name);
+        strategy.name = Text::new(name);
         let reworded = lost_response.edited(|parts| {
-            parts.set_policy(policy);
+            parts.base_scenario.strategy = strategy;
             parts.add_circumstance(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario));
         });
         assert_eq!(open_spec(&reworded).trace().ledger().len(), charges, "{name}");

@@ -4,10 +4,10 @@ use std::fmt::Write as _;
 
 use insta::assert_snapshot;
 use proptest::prelude::*;
-use retryscope::model::strategy::KeyPolicy;
+use retryscope::model::strategy::KeySource;
 use retryscope::model::{Fault, Scenario, Strategy, Time, gallery};
 use retryscope::trace::{Report, Trace};
-use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_screen::internal::app::{App, Screen};
 use retryscope_screen::internal::lesson::state::PageKind;
 use retryscope_screen::internal::theme::Appearance;
@@ -55,7 +55,13 @@ fn columns() -> [RunSpec; 5] {
     let first = RunSpec::from_scenario(Scenario::presets().next().expect("a run"));
     let [naive, verify, new_key, pinned] =
         Strategy::presets().map(|strategy| first.with_strategy_adding_record(&strategy));
-    [naive, verify, new_key, first.edited(|parts| parts.set_policy(Policy::hashed_key_preset())), pinned]
+    [
+        naive,
+        verify,
+        new_key,
+        first.edited(|parts| parts.base_scenario.strategy = Strategy::hashed_key_preset().clone()),
+        pinned,
+    ]
 }
 
 #[test]
@@ -65,7 +71,7 @@ fn each_question_opens_the_run_that_its_row_announces() {
             for (expected, fault) in expected.split('/').zip(["lost-ack", "late-commit"]) {
                 let mut app = open_spec(&column.with_fault(Fault::preset(fault).expect("a fault")));
                 let was_duplicate = app.trace().ledger().len() > 1;
-                let has_stable_key = app.trace().scenario().strategy.key == KeyPolicy::PerIntent;
+                let has_stable_key = app.trace().scenario().strategy.key == KeySource::PerIntent;
                 select(&mut app, number);
                 let list = screen(&app);
                 let line = list.lines().find(|line| line.starts_with('▸')).expect("a selection");

@@ -9,7 +9,7 @@ use retryscope::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strat
 use retryscope::trace::{Event, EventKind, OutcomeKind, Refusal};
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::recipe::fix::{self, Changes, StepRole};
-use retryscope_core::internal::spec::{HasSpec as _, Policy, RunSpec};
+use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
 use retryscope_screen::internal::app::draw::caption_text;
 use serde_json::{Value, json};
 
@@ -143,7 +143,7 @@ fn follow_in_client(fix: &str, strategy: &mut Value) {
 }
 
 /// The settings of a run without their names and material arguments, after making the changes that `fix` describes.
-fn followed(run: &RunSpec, fix: &str) -> (Vec<Policy>, Contract) {
+fn followed(run: &RunSpec, fix: &str) -> (Vec<Strategy>, Contract) {
     let scenario = run.settings();
     let mut file = run.with_circumstances_inlined().to_expanded_json();
     let mut strategies = vec![(file["strategy"].take(), 1)];
@@ -154,7 +154,7 @@ fn followed(run: &RunSpec, fix: &str) -> (Vec<Policy>, Contract) {
         strategy["name"] = json!("any");
         strategy.as_object_mut().expect("an object").remove("material");
         let alone = json!({ "task": scenario.task, "strategy": strategy, "fault": "none", "contract": { "reads": { "byKey": true } } });
-        RunSpec::from_json(&alone.to_string()).expect("a strategy").policy()
+        RunSpec::from_json(&alone.to_string()).expect("a strategy").base_scenario().strategy.clone()
     });
     let mut contract = serde_json::to_value(&scenario.contract).expect("JSON");
     let duties = [

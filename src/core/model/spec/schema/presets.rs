@@ -6,9 +6,8 @@ use strum::VariantArray as _;
 use crate::model::by_name::Preset as _;
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::fault::describe::in_prose;
-use crate::model::spec::Policy;
 use crate::model::text::capital;
-use crate::model::{Contract, Fault, Task};
+use crate::model::{Contract, Fault, Strategy, Task};
 
 const STRATEGIES: [(&str, &str); 18] = [
     ("naive-retry", "Sends no key, and retries after a timeout or an error."),
@@ -31,10 +30,9 @@ const STRATEGIES: [(&str, &str); 18] = [
     ("resume-without-key", "Crashes after 3 s, and restarts with a new key."),
 ];
 
-/// Lists and describes the presets in the schema's `$defs`. Those of strategies include `pinned-key` and `hashed-key`,
-/// which only a file can hold.
+/// Lists and describes the presets in the schema's `$defs`.
 pub(super) fn describe(definitions: &mut Value) {
-    let strategies = Policy::known().iter().map(|policy| (policy.name(), strategy(policy.name()))).collect();
+    let strategies = Strategy::known().iter().map(|preset| (preset.name(), strategy(preset.name()))).collect();
     let faults = Fault::known().iter().map(|preset| (preset.name(), fault(preset))).collect();
     let contracts = Contract::known().iter().map(|preset| (preset.name(), contract(preset))).collect();
     let circumstances = CircumstanceKind::VARIANTS.iter().map(|kind| (kind.name(), circumstance(*kind))).collect();

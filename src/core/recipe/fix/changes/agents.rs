@@ -8,20 +8,12 @@ use crate::model::{AgentId, Strategy};
 /// Whether the file gives an agent another policy than the first agent's. A strategy's name does not count.
 pub(super) fn have_different_policies(run: &RunSpec) -> bool {
     let file = run.base_scenario();
-    file.others.iter().zip(run.agent_ids().skip(1)).any(|(other, agent)| {
-        let Some(own) = &other.strategy else { return false };
-        let renamed = Strategy { name: file.strategy.name.clone(), ..own.clone() };
-        renamed != file.strategy || run.key_source_of(agent) != run.key_source()
-    })
+    file.strategies().any(|own| Strategy { name: file.strategy.name.clone(), ..own.clone() } != file.strategy)
 }
 
 /// The agents whose policy has changed, such as `agent 2` or `every agent`. `None` if there are none.
 pub(super) fn changed(before: &RunSpec, after: &RunSpec) -> Option<String> {
-    let has_changed = |agent: &AgentId| {
-        let (_, old_strategy, _) = before.settings().agent_settings(agent.index());
-        let (_, new_strategy, _) = after.settings().agent_settings(agent.index());
-        old_strategy != new_strategy || before.key_source_of(*agent) != after.key_source_of(*agent)
-    };
+    let has_changed = |agent: &AgentId| before.strategy_of(*agent) != after.strategy_of(*agent);
     let names: Vec<String> = before.agent_ids().filter(has_changed).map(|agent| agent.to_string()).collect();
 
     if names.len() == before.agent_ids().count() {

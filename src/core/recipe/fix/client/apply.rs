@@ -3,8 +3,8 @@
 //! The recipe defines [lifetime and escalate](crate::recipe#terms).
 
 use super::ClientChange;
-use crate::model::spec::{KeySource, PinOptions, SpecParts};
-use crate::model::strategy::{Attempts, KeyPolicy, OnExhausted, Reaction, SuccessCache, Survival, Verify};
+use crate::model::spec::{PinOptions, SpecParts};
+use crate::model::strategy::{Attempts, KeySource, OnExhausted, Reaction, SuccessCache, Survival, Verify};
 use crate::model::wording::drift_changes_operation;
 use crate::model::{SimDuration, Strategy, Task};
 use crate::recipe::fix::person;
@@ -22,46 +22,46 @@ impl ClientChange {
             Self::KeepArguments => keep_arguments(parts),
             Self::LetPersonWait(wait) => person::lengthen_wait(parts, wait),
             Self::RaiseTimeout(timeout) => {
-                parts.change_policies(|strategy, _key| strategy.timeout = strategy.timeout.max(timeout));
+                parts.change_strategies(|strategy| strategy.timeout = strategy.timeout.max(timeout));
             }
-            Self::TurnOffSdkRetries => parts.change_policies(|strategy, _key| strategy.transport = None),
-            Self::MoveSdkRetriesToHarness => parts.change_policies(|strategy, _key| move_sdk_retries(strategy)),
-            Self::DropArgumentCache => parts.change_policies(|strategy, _key| {
+            Self::TurnOffSdkRetries => parts.change_strategies(|strategy| strategy.transport = None),
+            Self::MoveSdkRetriesToHarness => parts.change_strategies(move_sdk_retries),
+            Self::DropArgumentCache => parts.change_strategies(|strategy| {
                 if strategy.memo == SuccessCache::ByArguments {
                     strategy.memo = SuccessCache::None;
                 }
             }),
-            Self::DropLookupByArguments => parts.change_policies(|strategy, _key| {
+            Self::DropLookupByArguments => parts.change_strategies(|strategy| {
                 let looks_up_by_arguments = strategy.verify.looks_alike();
                 if looks_up_by_arguments {
                     drop_lookup(strategy);
                 }
             }),
-            Self::DropLookupByKey => parts.change_policies(|strategy, _key| {
+            Self::DropLookupByKey => parts.change_strategies(|strategy| {
                 if strategy.verify == Verify::ByKey {
                     drop_lookup(strategy);
                 }
             }),
-            Self::StopGuessing(correction) => parts.change_policies(|strategy, _key| correction.apply(strategy)),
-            Self::EscalateFailedLookup => parts.change_policies(|strategy, _key| {
+            Self::StopGuessing(correction) => parts.change_strategies(|strategy| correction.apply(strategy)),
+            Self::EscalateFailedLookup => parts.change_strategies(|strategy| {
                 let guesses_after_failed_lookup =
                     matches!(strategy.on_unverified, Reaction::Fail | Reaction::Completed);
                 if strategy.verify == Verify::ByKey && guesses_after_failed_lookup {
                     strategy.on_unverified = Reaction::Escalate;
                 }
             }),
-            Self::StopRetryingRefusal => parts.change_policies(|strategy, _key| {
+            Self::StopRetryingRefusal => parts.change_strategies(|strategy| {
                 if strategy.on_refused == Reaction::Retry {
                     strategy.on_refused = Reaction::Fail;
                 }
             }),
-            Self::ReportRefusalAsFailed => parts.change_policies(|strategy, _key| {
+            Self::ReportRefusalAsFailed => parts.change_strategies(|strategy| {
                 if strategy.on_refused == Reaction::Completed {
                     strategy.on_refused = Reaction::Fail;
                 }
             }),
             Self::EscalateAfterLastAttempt => {
-                parts.change_policies(|strategy, _key| strategy.on_exhausted = OnExhausted::Escalate);
+                parts.change_strategies(|strategy| strategy.on_exhausted = OnExhausted::Escalate);
             }
         }
     }
@@ -69,9 +69,9 @@ impl ClientChange {
 
 fn pin_keys(parts: &mut SpecParts, key_lifetime: SimDuration) {
     let recommended_pin = PinOptions { key_lifetime, ..PinOptions::recommended_for(parts) };
-    parts.change_policies(|strategy, key| {
-        if key.pin_options().is_none() {
-            pin_key(strategy, key, &recommended_pin);
+    parts.change_strategies(|strategy| {
+        if strategy.key.pin_options().is_none() {
+            pin_key(strategy, &recommended_pin);
         }
     });
 }
@@ -80,23 +80,21 @@ fn pin_keys(parts: &mut SpecParts, key_lifetime: SimDuration) {
 /// changes only the key's lifetime.
 fn send_once(parts: &mut SpecParts) {
     let recommended_pin = PinOptions::recommended_for(parts);
-    parts.change_policies(|strategy, key| {
-        if key.pin_options().is_none() {
-            pin_key(strategy, key, &recommended_pin);
+    parts.change_strategies(|strategy| {
+        if strategy.key.pin_options().is_none() {
+            pin_key(strategy, &recommended_pin);
             strategy.on_exhausted = OnExhausted::Escalate;
         }
-        if let KeySource::Pinned(pin) = key {
+        if let KeySource::Pinned(pin) = &mut strategy.key {
             // A key with a lifetime of zero is not resent after a timeout.
             pin.key_lifetime = SimDuration::ZERO;
         }
     });
 }
 
-/// Replaces a policy's `key` by a pinned key. The model may still change the arguments, but the key stays the same.
-fn pin_key(strategy: &mut Strategy, key: &mut KeySource, pin: &PinOptions) {
-    *key = KeySource::Pinned(pin.clone());
-    // `KeyPolicy` has no variant for a pinned key, and `PerIntent` is the closest.
-    strategy.key = KeyPolicy::PerIntent;
+/// Replaces the strategy's key by a pinned key. The model may still change the arguments, but the key stays the same.
+fn pin_key(strategy: &mut Strategy, pin: &PinOptions) {
+    strategy.key = KeySource::Pinned(pin.clone());
 
     // A pinned key is not recomputed when the arguments drift.
     if let Some(drift) = &mut strategy.drift {
@@ -139,8 +137,8 @@ fn move_sdk_retries(strategy: &mut Strategy) {
 }
 
 fn change_pin_options(parts: &mut SpecParts, change: impl Fn(&mut PinOptions)) {
-    parts.change_policies(|_strategy, key| {
-        if let KeySource::Pinned(pin) = key {
+    parts.change_strategies(|strategy| {
+        if let KeySource::Pinned(pin) = &mut strategy.key {
             change(pin);
         }
     });
@@ -157,13 +155,13 @@ fn drop_lookup(strategy: &mut Strategy) {
 /// amount or recipient. A mere rewording stays.
 fn keep_arguments(parts: &mut SpecParts) {
     let tasks: Vec<Task> = parts.base_scenario.tasks().into_iter().cloned().collect();
-    parts.change_policies(|strategy, key| {
+    parts.change_strategies(|strategy| {
         let Some(drift) = &mut strategy.drift else { return };
         if drift.args.is_empty() {
             // Any edit makes this fix appear in the advice, so leave a drift that was already empty as it is.
             return;
         }
-        let material = key.listed_material();
+        let material = strategy.key.listed_material();
         drift.args.retain(|name, value| !tasks.iter().any(|task| drift_changes_operation(task, material, name, value)));
         if drift.args.is_empty() {
             strategy.drift = None;

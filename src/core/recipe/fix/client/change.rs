@@ -4,7 +4,8 @@
 use super::sends_stable_keys;
 use crate::model::SimDuration;
 use crate::model::contract::Keys;
-use crate::model::spec::{KeySource, PinOptions, RunSpec};
+use crate::model::spec::{PinOptions, RunSpec};
+use crate::model::strategy::KeySource;
 use crate::recipe;
 use crate::recipe::fix::guess::GuessedReportFix;
 

@@ -7,8 +7,8 @@ use crate::model::Strategy;
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::contract::{InProgress, KeyRecording, Retention};
 use crate::model::fault::{MessageDelivery, RequestDelivery, ServiceOutcome};
-use crate::model::spec::{KeySource, PinOptions, SpecParts};
-use crate::model::strategy::{OnExhausted, Reaction, SuccessCache, Verify};
+use crate::model::spec::{PinOptions, SpecParts};
+use crate::model::strategy::{Drift, KeySource, OnExhausted, Reaction, SuccessCache, Verify};
 use crate::search::assumption::AssumptionKind;
 
 impl AssumptionKind {
@@ -25,23 +25,24 @@ impl AssumptionKind {
             // Both hold if no retry changes an argument.
             Self::SameArguments | Self::ChangeIntended => {
                 remove_circumstance(parts, CircumstanceKind::Rewording);
-                change_strategies(parts, |strategy| strategy.drift = None);
+                parts.change_strategies(|strategy| strategy.drift = None);
             }
             // "No other operation has the same arguments." Remove everything that could mistake such an operation for a
             // retry: the lookup, the cache of successes, and a key that hashes only the arguments.
-            Self::UniqueArguments => parts.change_policies(|strategy, key| {
+            Self::UniqueArguments => parts.change_strategies(|strategy| {
                 strategy.verify = Verify::None;
                 strategy.memo = SuccessCache::None;
-                if *key == KeySource::Hashed {
-                    *key = KeySource::HashedWithId;
+                if strategy.key == KeySource::Hashed {
+                    strategy.key = KeySource::PerIntent;
+                    strategy.drift.get_or_insert_with(Drift::unchanged).key_follows = true;
                 }
             }),
             // "If the agent reports completed without having seen a success, the operation has taken effect."
             Self::CompletedIsTrue => {
-                change_strategies(parts, |strategy| report_unknown_instead(strategy, Reaction::Completed));
+                parts.change_strategies(|strategy| report_unknown_instead(strategy, Reaction::Completed));
             }
             // "If the agent reports failed, nothing has taken effect."
-            Self::FailedIsTrue => change_strategies(parts, |strategy| {
+            Self::FailedIsTrue => parts.change_strategies(|strategy| {
                 // Leave the reaction to a rejection (`on_refused`) unchanged. If the service rejects a reworded retry,
                 // the false "failed" should be blamed only on the rewording (`SameArguments`).
                 let on_refused = strategy.on_refused;
@@ -54,7 +55,10 @@ impl AssumptionKind {
                 // harness sees only the last error, and concludes that nothing was charged. A connection that is reset
                 // allows no such conclusion, so replace each refused connection with a reset.
                 // A harness that sends once draws the same conclusion from a 429, but not from a 503.
-                let trusts_429 = parts.policies().any(|(_, key)| key.pin_options().is_some_and(PinOptions::sends_once));
+                let trusts_429 = parts
+                    .base_scenario
+                    .strategies()
+                    .any(|strategy| strategy.key.pin_options().is_some_and(PinOptions::sends_once));
                 for fault in &mut parts.base_scenario.fault.plan.calls {
                     if fault.request == RequestDelivery::Refused {
                         fault.request = RequestDelivery::Once(MessageDelivery::Reset);
@@ -92,10 +96,6 @@ impl AssumptionKind {
     }
 }
 
-fn change_strategies(parts: &mut SpecParts, change: impl Fn(&mut Strategy)) {
-    parts.base_scenario.strategies_mut().for_each(change);
-}
-
 fn remove_circumstance(parts: &mut SpecParts, kind: CircumstanceKind) {
     parts.circumstances.retain(|circumstance| circumstance.kind() != kind);
 }
@@ -106,8 +106,7 @@ fn remove_second_workers(parts: &mut SpecParts) {
     let agent_count = 1 + scenario.others.len();
     let agents_share_task = scenario.tasks().len() < agent_count;
     if agents_share_task {
-        // Remove even the agents with other tasks. Removing only some agents would shift the indices of the others,
-        // and each agent's key is stored under its index.
+        // This removes the agents with other tasks too.
         scenario.others.clear();
     }
 }

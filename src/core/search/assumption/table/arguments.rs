@@ -2,9 +2,8 @@
 
 use super::AssumptionRow;
 use crate::model::Text;
-use crate::model::spec::KeySource;
-use crate::model::strategy::Reaction;
 use crate::model::strategy::habit::Setback;
+use crate::model::strategy::{KeySource, Reaction};
 use crate::model::text::truncated_name;
 use crate::search::assumption::AssumptionKind;
 use crate::search::assumption::profile::AgentProfile;
@@ -26,7 +25,7 @@ pub(super) fn same_arguments(profile: &AgentProfile) -> Option<AssumptionRow> {
         // The harness resends the saved arguments, even if the model rewords its call.
         KeySource::Pinned(_) => false,
         // Changed arguments give a new key, which charges again.
-        KeySource::Hashed | KeySource::HashedWithId => true,
+        KeySource::Hashed => true,
         // This key is meant to stay the same, but it is not saved. After a restart, a real client has to compute it
         // again, and may do so from the changed arguments.
         KeySource::PerIntent => true,

@@ -7,7 +7,7 @@
 
 use super::{FAULTS_THAT_HIDE_AN_EFFECT, FAULTS_THAT_PREVENT_AN_EFFECT, with_restart};
 use crate::model::circumstance::Circumstance;
-use crate::model::spec::KeySource;
+use crate::model::strategy::KeySource;
 use crate::search::assumption::profile::AgentProfile;
 use crate::search::assumption::witness::InjectedFault::{
     ErrorAfterEffect, LateRequest, LostRequest, LostResponse, ResetResponse,
@@ -25,7 +25,7 @@ pub(super) fn changed_retries(profile: &AgentProfile) -> Vec<Witness> {
 
     // A `PerIntent` key never changes in the simulation. But it is not saved in a record, so the real client might
     // compute it from the arguments. Illustrate that risk by repeating the runs with a hashed key.
-    if *profile.key_source() == KeySource::PerIntent {
+    if profile.strategy().repeats_intent_key() {
         let with_hashed_key = Witness::of_profile(profile).with_key(KeySource::Hashed);
         all.extend(reworded_retries(profile, with_hashed_key).map(Witness::for_illustration_only));
     }
@@ -53,7 +53,7 @@ fn with_role_in_verdict(run: Witness, profile: &AgentProfile) -> Witness {
     let run = run.affects_verdict_if(states_rewording || profile.key_follows_arguments());
 
     // If the user has not asked for a rewording, the report explains why it was tried: "the key is hashed; …".
-    if !states_rewording && profile.key_source().is_hashed() { run.reported_as(Trigger::Rewording) } else { run }
+    if !states_rewording && profile.strategy().hashes_arguments() { run.reported_as(Trigger::Rewording) } else { run }
 }
 
 /// The runs in which the model has a reason to repeat its call, and does so in other words.

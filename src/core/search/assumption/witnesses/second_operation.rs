@@ -47,7 +47,7 @@ fn without_faults(profile: &AgentProfile) -> [Witness; 3] {
 
     // A `Trigger` selects the text that describes a run in the report. The text of `SecondOperation` begins with "the
     // key is hashed", so any other key gets the general text.
-    let trigger = if profile.key_source().is_hashed() { Trigger::SecondOperation } else { Trigger::Witness };
+    let trigger = if profile.strategy().hashes_arguments() { Trigger::SecondOperation } else { Trigger::Witness };
     [long_after, round_trip(profile), SimDuration::ZERO]
         .map(|at| with_second_operation(profile, at).reported_as(trigger))
 }

@@ -11,7 +11,7 @@
 
 use super::{agent_name, agents_sharing_two_crashes, strategy_of, with_own_crash, with_shared_crash};
 use crate::model::spec::RunSpec;
-use crate::model::strategy::{Crash, KeyPolicy, Survival};
+use crate::model::strategy::{Crash, KeySource, Survival};
 use crate::model::{AgentId, Scenario, SimDuration};
 use crate::search::fix::is_duplicate_or_false_report;
 use crate::trace::Trace;
@@ -37,8 +37,8 @@ pub(in crate::search) fn hint(crashed_run: &RunSpec, agent: AgentId, file: Optio
     // A `PerRun` key is random and held in memory, so it has to be saved. No other kind of key is lost in a crash, so
     // with any other key, the harm came from forgetting the attempts.
     let saves = match strategy.key {
-        KeyPolicy::PerRun if key_is_enough => "saves its key before the first request",
-        KeyPolicy::PerRun => "saves its key and each attempt before sending",
+        KeySource::PerRun if key_is_enough => "saves its key before the first request",
+        KeySource::PerRun => "saves its key and each attempt before sending",
         _ => "saves each attempt before sending",
     };
     let file = file.cloned().unwrap_or_else(|| with_own_crash(crashed_run, agent, None));

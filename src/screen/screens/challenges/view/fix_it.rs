@@ -251,7 +251,7 @@ fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, r
 /// The full labels of all values if they fit in a row of `columns`, or else the short labels if those fit.
 fn labels_that_fit(values: &[SettingValue], columns: usize) -> Option<Vec<String>> {
     for label_of in [SettingValue::label, SettingValue::short_label] {
-        let labels: Vec<String> = values.iter().copied().map(label_of).collect();
+        let labels: Vec<String> = values.iter().map(label_of).collect();
         let width: usize = labels.iter().map(|label| label.len() + LABEL_PADDING).sum();
         if VALUE_COLUMN + width <= columns {
             return Some(labels);

@@ -9,7 +9,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 use retryscope_core::challenge::{Challenge, Kind, facts};
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::model::strategy::KeyPolicy;
+use retryscope_core::model::strategy::KeySource;
 
 use super::{fix_it, messages};
 use crate::explain::wording;
@@ -105,7 +105,7 @@ fn in_lesson_words(value: String, spec: &RunSpec) -> String {
     match value.as_str() {
         "pinned" | "hashed" => format!("{value} key"),
         "per-intent" => per_intent_key_name(spec),
-        "per-attempt" => wording::key(KeyPolicy::PerAttempt).to_owned(),
+        "per-attempt" => wording::key(&KeySource::PerAttempt).to_owned(),
         "escalate" => "ask a person".to_owned(),
         _ => value,
     }
@@ -113,14 +113,14 @@ fn in_lesson_words(value: String, spec: &RunSpec) -> String {
 
 /// The meaning of `"key": "per-intent"` depends on the strategy's `drift`, which changes the arguments of a retry.
 fn per_intent_key_name(spec: &RunSpec) -> String {
-    if spec.key_source().is_hashed() {
+    if spec.settings().strategy.hashes_arguments() {
         // The drift has `"keyFollows": true`, so the key changes with the arguments.
         "hashed key".to_owned()
     } else if spec.base_scenario().strategy.drift.is_some() {
         // The arguments change, but the key stays.
         "same key, new words".to_owned()
     } else {
-        wording::key(KeyPolicy::PerIntent).to_owned()
+        wording::key(&KeySource::PerIntent).to_owned()
     }
 }
 

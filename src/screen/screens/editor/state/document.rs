@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use retryscope_core::internal::spec::{Policy, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::by_name::Preset as _;
-use retryscope_core::model::{Contract, Fault};
+use retryscope_core::model::{Contract, Fault, Strategy};
 use serde_json::{Map, Value, json};
 
 /// The parts of a scenario that have names of their own.
@@ -70,10 +70,10 @@ pub(super) fn rename_edited_parts(document: &mut Value, original: &Value, run: &
 fn preset_json(part: &str, name: &str, run: &RunSpec) -> Option<Value> {
     match part {
         "strategy" => {
-            let preset = Policy::named(name)?;
+            let preset = Strategy::named(name)?;
             // A pinned key lists its material arguments, whose names come from the run. So put the strategy and its key
             // into the run, and read the JSON back.
-            Some(run.with_strategy_and_its_key(&preset.strategy).to_expanded_json()["strategy"].take())
+            Some(run.with_strategy(&preset).to_expanded_json()["strategy"].take())
         }
         "fault" => Some(json!(Fault::named(name)?)),
         // Of `NAMED_PARTS`, only "contract" remains.

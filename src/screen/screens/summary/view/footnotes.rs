@@ -14,7 +14,6 @@ use ratatui::text::Line;
 use retryscope_core::internal::recipe;
 use retryscope_core::model::Fault;
 use retryscope_core::model::contract::StoredOutcomes;
-use retryscope_core::model::strategy::KeyPolicy;
 use retryscope_core::sim::details::{key_reuse, sources};
 use retryscope_core::trace::OutcomeKind;
 
@@ -169,8 +168,7 @@ fn keys_fall_short(grid: &Grid) -> bool {
         return true;
     }
 
-    let mut reusing_key =
-        (0..grid.strategies.len()).filter(|index| grid.strategies[*index].key == KeyPolicy::PerIntent).peekable();
+    let mut reusing_key = (0..grid.strategies.len()).filter(|index| grid.strategies[*index].key.is_stable()).peekable();
     let ever_duplicates = |strategy| (0..grid.faults.len()).any(|fault| has_duplicate(grid, Cell { strategy, fault }));
     let is_any_key_reused = reusing_key.peek().is_some();
     is_any_key_reused && reusing_key.all(ever_duplicates)

@@ -16,7 +16,6 @@
 //! A lesson page can also show the table. The lesson then supplies the headline, and may add sentences of its own.
 
 use retryscope_core::internal::caveat::{self, Caveat};
-use retryscope_core::internal::spec::Policy;
 use retryscope_core::model::{Fault, Text};
 use retryscope_core::search::explore::Counts;
 use retryscope_core::trace::OutcomeKind;
@@ -79,7 +78,7 @@ pub(super) fn pinned_key_if_sole_survivor(grid: &Grid) -> Option<usize> {
     let survivors: Vec<_> =
         (0..grid.strategies.len()).filter(|strategy| survives_every_fault(grid, *strategy)).collect();
     let [survivor] = survivors[..] else { return None };
-    Policy::is_pinned_key_preset(&grid.strategies[survivor]).then_some(survivor)
+    grid.strategies[survivor].is_pinned_key_preset().then_some(survivor)
 }
 
 fn survives_every_fault(grid: &Grid, strategy: usize) -> bool {

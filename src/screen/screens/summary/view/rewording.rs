@@ -8,7 +8,7 @@
 //! line reports two more runs, in which a response is lost and the model rewords its retry.
 
 use ratatui::text::Line;
-use retryscope_core::internal::spec::Policy;
+use retryscope_core::model::Strategy;
 use retryscope_core::trace::{OutcomeKind, Tally};
 
 use super::cell::count_label;
@@ -35,7 +35,7 @@ const RED_BACKGROUND_COLUMNS_MIN: usize = 76;
 fn outcomes<'a>(input: &PageInput<'a>) -> Option<&'a [(Tally, OutcomeKind); 2]> {
     let grid = input.view.grid;
     let recommends_pinned_key = pinned_key_if_sole_survivor(grid).is_some();
-    let table_has_hashed_key = || grid.strategies.contains(&Policy::hashed_key_preset().strategy);
+    let table_has_hashed_key = || grid.strategies.contains(Strategy::hashed_key_preset());
     // Rewording is a circumstance, so a table without circumstances cannot show that weakness of a hashed key.
     let hashed_key_looks_safe = !grid.has_circumstances() && table_has_hashed_key();
     let is_relevant = recommends_pinned_key || hashed_key_looks_safe;

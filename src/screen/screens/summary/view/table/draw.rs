@@ -8,7 +8,6 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use retryscope_core::internal::fault::summary_descriptions;
-use retryscope_core::internal::spec::Policy;
 use retryscope_core::trace::OutcomeKind;
 
 use super::{COLUMN_WIDTH_MIN, FAULT_NAMES_WIDTH_MIN, SummaryTable};
@@ -206,5 +205,5 @@ fn is_marked_by_lesson(input: &PageInput<'_>, cell: Cell) -> bool {
     let strategy = &input.view.grid.strategies[cell.strategy];
     let fault = &input.view.grid.faults[cell.fault];
     let marked_runs = &lesson.beat().mark;
-    marked_runs.iter().any(|run| Policy::name_selects_column(&run.strategy, strategy) && run.fault == fault.name)
+    marked_runs.iter().any(|run| strategy.is_column_named(&run.strategy) && run.fault == fault.name)
 }

@@ -1,36 +1,25 @@
-//! Reads the `strategy` of a scenario file into a [`Policy`]: a [`Strategy`], and the source of its idempotency key.
+//! Reads the `strategy` of a scenario file: a preset's name, such as `"naive-retry"`, or an object.
 //!
-//! The file has either a preset's name, such as `"naive-retry"`, or an object, such as `{"key": "pinned"}`.
-//!
-//! A policy states its key twice, and `policy.key` is authoritative. `policy.strategy.key` is only the closest value
-//! in a released enum, which cannot gain variants:
-//!
-//! | The file's `key` | `policy.key` | `policy.strategy.key` |
-//! |---|---|---|
-//! | `pinned` | `Pinned`, with `keyLifetime` and `material` | `PerIntent` |
-//! | `hashed` | `Hashed` | `PerIntent` |
-//! | `per-intent` with `drift.keyFollows` | `HashedWithId` | `PerIntent` |
-//! | Any other, such as `per-attempt` | The variant of that name | The same |
-//!
-//! With `drift.keyFollows`, the key is computed again from the operation ID and each retry's arguments.
+//! The object lists the options of a pinned key beside it, as in `{"key": "pinned", "keyLifetime": "1h"}`.
 
-use serde::{Deserialize, Deserializer};
+use serde::ser::SerializeMap as _;
+use serde::{Deserialize, Deserializer, Serializer};
 
-use crate::model::by_name::{Preset as _, present, unnamed};
-use crate::model::spec::{KeySource, PinOptions, Policy, SpecParts};
-use crate::model::strategy::{
-    Attempts, Backoff, Crash, Drift, OnExhausted, Reaction, SuccessCache, Transport, Verify, default_backoff,
-    default_max_attempts, default_timeout,
+use super::{
+    Attempts, Backoff, Crash, Drift, KeySource, OnExhausted, Reaction, SuccessCache, Transport, Verify,
+    default_backoff, default_max_attempts, default_timeout,
 };
+use crate::model::by_name::{Preset as _, present, unnamed};
+use crate::model::spec::PinOptions;
 use crate::model::{SimDuration, Strategy, Text, json};
 
-/// A file's `strategy`, already converted to a policy, with two facts about how it was written.
+/// A file's `strategy`, with two facts about how it was written.
 #[derive(Clone, Debug)]
-pub(super) struct ParsedPolicy {
-    pub(super) policy: Policy,
-    is_preset: bool,
+pub(in crate::model) struct ParsedStrategy {
+    pub(in crate::model) strategy: Strategy,
+    pub(in crate::model) is_preset: bool,
     /// `keyLifetime` or `material`, if the file has that field although the key is not pinned. It is reported later.
-    pub(super) misplaced_pin_option: Option<&'static str>,
+    pub(in crate::model) misplaced_pin_option: Option<&'static str>,
 }
 
 /// A strategy object as it is written. It repeats the fields of [`Strategy`], because with `#[serde(flatten)]`, errors
@@ -98,7 +87,7 @@ impl StrategyFile {
     }
 }
 
-impl From<StrategyFile> for ParsedPolicy {
+impl From<StrategyFile> for ParsedStrategy {
     fn from(file: StrategyFile) -> Self {
         let misplaced_pin_option = file.misplaced_pin_option();
 
@@ -108,7 +97,7 @@ impl From<StrategyFile> for ParsedPolicy {
         };
         let strategy = Strategy {
             name: file.name,
-            key: file.key.to_key_policy(),
+            key: if file.key.pin_options().is_some() { KeySource::Pinned(pin) } else { file.key },
             verify: file.verify,
             max_attempts: file.max_attempts,
             timeout: file.timeout,
@@ -128,34 +117,33 @@ impl From<StrategyFile> for ParsedPolicy {
             drift: file.drift,
             crash: file.crash,
         };
-        let key = match file.key {
-            // `"key": "pinned"` is parsed with default options. Replace them with the file's.
-            KeySource::Pinned(_) => KeySource::Pinned(pin),
-            KeySource::Hashed => KeySource::Hashed,
-            // This needs the whole strategy, because `per-intent` with `drift.keyFollows` means `HashedWithId`.
-            _ => KeySource::of_strategy(&strategy).clone(),
-        };
-        Self { policy: Policy { strategy, key }, is_preset: false, misplaced_pin_option }
+        Self { strategy, is_preset: false, misplaced_pin_option }
     }
 }
 
-impl<'de> Deserialize<'de> for ParsedPolicy {
+impl<'de> Deserialize<'de> for ParsedStrategy {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let preset =
-            |name: &str| Some(Self { policy: Policy::named(name)?, is_preset: true, misplaced_pin_option: None });
-        json::preset_or::<D, Self, StrategyFile>(deserializer, &Policy::names(), Policy::OTHERWISE, preset)
+            |name: &str| Some(Self { strategy: Strategy::named(name)?, is_preset: true, misplaced_pin_option: None });
+        json::preset_or::<D, Self, StrategyFile>(deserializer, &Strategy::names(), Strategy::OTHERWISE, preset)
     }
 }
 
-impl ParsedPolicy {
-    /// The key for the run that `parts` describes. A preset cannot know the names of a task's arguments, so its pinned
-    /// key gets `material` from the run. A strategy object states its own.
-    pub(super) fn key_source_in(&self, parts: &SpecParts) -> KeySource {
-        if self.is_preset { parts.key_for_this_run(&self.policy) } else { self.policy.key.clone() }
+impl<'de> Deserialize<'de> for Strategy {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(ParsedStrategy::from(StrategyFile::deserialize(deserializer)?).strategy)
     }
 }
 
-/// Reads a strategy object that is part of the program, and so must be valid.
-pub(in crate::model::spec) fn built_in_policy(text: &str) -> Policy {
-    ParsedPolicy::from(serde_json::from_str::<StrategyFile>(text).expect("a built-in policy")).policy
+/// Writes the field `key`, and the options of a pinned key.
+pub(super) fn serialize_key<S: Serializer>(key: &KeySource, serializer: S) -> Result<S::Ok, S::Error> {
+    let mut fields = serializer.serialize_map(None)?;
+    fields.serialize_entry("key", key)?;
+    if let KeySource::Pinned(PinOptions { key_lifetime, material }) = key {
+        fields.serialize_entry("keyLifetime", key_lifetime)?;
+        if let Some(material) = material {
+            fields.serialize_entry("material", material)?;
+        }
+    }
+    fields.end()
 }
