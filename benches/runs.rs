@@ -1,7 +1,5 @@
 //! Simulation throughput over the 16 preset runs, and the cost of drawing.
 
-#![expect(clippy::disallowed_methods, reason = "it measures the released entry points")]
-
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use divan::Bencher;
 use divan::counter::ItemsCount;

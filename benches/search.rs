@@ -1,7 +1,5 @@
 //! Throughput of runs, maps and searches, with a straightforward simulator as the baseline.
 
-#![expect(clippy::disallowed_methods, reason = "it measures the released entry points")]
-
 use std::time::{Duration, Instant};
 
 use divan::Bencher;
@@ -34,7 +32,8 @@ fn threads(count: usize) -> rayon::ThreadPool {
 #[divan::bench]
 fn runs_counting_one_core(bencher: Bencher) {
     let scenarios: Vec<Scenario> = Scenario::presets().collect();
-    let prepared: Vec<Participants<'_>> = scenarios.iter().map(Participants::new).collect();
+    let specs: Vec<RunSpec> = Scenario::presets().map(RunSpec::from_scenario).collect();
+    let prepared: Vec<Participants<'_>> = specs.iter().map(RunSpec::participants).collect();
     let mut simulator = Simulator::default();
     bencher.counter(ItemsCount::new(scenarios.len())).bench_local(|| {
         for (prepared, scenario) in prepared.iter().zip(&scenarios) {
@@ -58,7 +57,8 @@ fn runs_plain_one_core(bencher: Bencher) {
 #[divan::bench]
 fn runs_counting_all_cores(bencher: Bencher) {
     let scenarios: Vec<Scenario> = Scenario::presets().collect();
-    let prepared: Vec<Participants<'_>> = scenarios.iter().map(Participants::new).collect();
+    let specs: Vec<RunSpec> = Scenario::presets().map(RunSpec::from_scenario).collect();
+    let prepared: Vec<Participants<'_>> = specs.iter().map(RunSpec::participants).collect();
     let pool = threads(0);
     bencher.counter(ItemsCount::new(1_000 * scenarios.len())).bench_local(|| {
         pool.install(|| {
@@ -77,8 +77,8 @@ fn runs_counting_all_cores(bencher: Bencher) {
 /// One item is one of the 1,296 plans of the table, counted, for the default strategy.
 #[divan::bench]
 fn plans_of_the_table_one_core(bencher: Bencher) {
-    let scenario = scenario();
-    let prepared = Participants::new(&scenario);
+    let spec = RunSpec::from_scenario(scenario());
+    let prepared = spec.participants();
     let plans: Vec<FaultPlan> = (0..PLANS).map(plan).collect();
     let mut simulator = Simulator::default();
     bencher.counter(ItemsCount::new(plans.len())).bench_local(|| {
@@ -97,7 +97,7 @@ fn map_60_by_60_one_core(bencher: Bencher) {
     };
     bencher.counter(ItemsCount::new(3_600_usize)).bench_local(|| {
         let mut map = Map::new(scenario(), axis("timeout", 60_000), axis("lateness", 120_000));
-        RunSpec::from_scenario(scenario()).advance_map(&mut map, 3_600);
+        map.advance(3_600);
         map
     });
 }

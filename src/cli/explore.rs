@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use clap::Args;
 use retryscope_core::internal::coverage::without_copies;
 use retryscope_core::internal::report::{ReportLength, explore_text};
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::fault::OutageResponse;
 use retryscope_core::model::{Contract, Fault, SimDuration, Strategy, Text};
 use retryscope_core::report;
@@ -218,7 +218,7 @@ impl ExploreArgs {
         Ok(policies)
     }
 
-    fn exploration<'a>(&self, spec: &'a RunSpec, bounds: Bounds) -> Exploration<'a> {
+    fn exploration(&self, spec: &RunSpec, bounds: Bounds) -> Exploration {
         let forbid = if self.forbid.is_empty() { Forbid::USUAL.to_vec() } else { self.forbid.clone() };
         // `RunSpec::exploration` tries the extra runs, such as an agent crash, only if the bounds have every default
         // kind of fault. A copied request is such a kind, so `--no-copies` needs its own constructor to keep them.
@@ -274,7 +274,7 @@ impl ExploreArgs {
 }
 
 /// Searches until it is done, or `stop` is set.
-fn run_with_progress(search: &mut Exploration<'_>, label: &str, stop: &AtomicBool) {
+fn run_with_progress(search: &mut Exploration, label: &str, stop: &AtomicBool) {
     let stopped = || stop.load(Ordering::Relaxed);
     progress::with_bar(label, |progress| {
         while !stopped() && search.advance(BATCHES_PER_UPDATE, stopped) {
@@ -285,7 +285,7 @@ fn run_with_progress(search: &mut Exploration<'_>, label: &str, stop: &AtomicBoo
 }
 
 /// Formats searches, each with its file name. If several files were given, JSON has one line per search.
-fn render(searches: &[(Option<Text>, Exploration<'_>)], args: &ExploreArgs) -> String {
+fn render(searches: &[(Option<Text>, Exploration)], args: &ExploreArgs) -> String {
     let json_lines = args.files.iter().chain(&args.scenario).count() > 1;
     let searches = searches.iter().map(|(file, search)| (file.as_deref(), search));
     match args.format {
@@ -302,13 +302,13 @@ fn render(searches: &[(Option<Text>, Exploration<'_>)], args: &ExploreArgs) -> S
 }
 
 /// A short report has a line limit, and must leave space for the warnings and the "Written to" line of `--out`.
-fn report_length(search: &Exploration<'_>, args: &ExploreArgs) -> ReportLength {
+fn report_length(search: &Exploration, args: &ExploreArgs) -> ReportLength {
     let warning_lines = search.spec().warnings().len();
     let other_lines = if args.out.is_some() { warning_lines + 1 } else { warning_lines };
     ReportLength::from_details_flag(args.details, other_lines)
 }
 
-fn exit_status(searches: &[(Option<Text>, Exploration<'_>)]) -> u8 {
+fn exit_status(searches: &[(Option<Text>, Exploration)]) -> u8 {
     if searches.iter().any(|(_, search)| !search.is_done()) {
         return INTERRUPTED;
     }

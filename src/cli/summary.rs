@@ -105,10 +105,10 @@ fn simulate_cells(selected: &SetOptions, template: &RunSpec, columns: &[RunSpec]
 /// the template itself is the last column.
 fn column_specs(selected: &SetOptions, template: &RunSpec, pinned_intent_key: PinnedIntentKey) -> Vec<RunSpec> {
     // The file's name, description and expected results only apply to its own run.
-    let template = template.edited(|parts| {
-        parts.base_scenario.name = Text::new("");
-        parts.base_scenario.about = None;
-        parts.base_scenario.expect = None;
+    let template = template.edited(|scenario| {
+        scenario.name = Text::new("");
+        scenario.about = None;
+        scenario.expect = None;
     });
 
     let mut columns: Vec<RunSpec> = selected

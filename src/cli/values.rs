@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
-use retryscope_core::internal::spec::{RunSpec, SpecParts};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::by_name::Preset;
 use retryscope_core::model::{Contract, Fault, Scenario, Strategy};
 use retryscope_core::trace::Trace;
@@ -119,7 +119,7 @@ impl Which {
         let spec = self.spec_from_presets()?;
         // This is true for both presets. `pinned-key` has a record already, so pinning it again does no harm.
         let is_pinned_preset = spec.base_scenario().strategy.is_pinned_key_preset();
-        let spec = if is_pinned_preset { spec.edited(SpecParts::pin_key) } else { spec };
+        let spec = if is_pinned_preset { spec.edited(Scenario::pin_key) } else { spec };
         spec.simulate().map_err(|error| error.to_string())
     }
 

@@ -131,10 +131,10 @@ pub mod search {
 }
 
 pub mod spec {
-    pub use crate::model::spec::conversion::{changes_only_prose, crash_and_rewording_of_strategy, rewording_in};
+
     #[cfg(feature = "schema")]
     pub use crate::model::spec::schema::schema_of_file;
-    pub use crate::model::spec::{EffectiveSettings, HasSpec, PinOptions, RunSpec, SetupDescription, SpecParts};
+    pub use crate::model::spec::{PinOptions, RunSpec, SetupDescription};
 }
 
 pub mod steps {

@@ -10,8 +10,7 @@ use strum::VariantArray;
 
 use crate::model::circumstance::{Circumstance, CircumstanceKind, Rewording};
 use crate::model::fault::{MessageDelivery, RequestDelivery};
-use crate::model::spec::conversion::rewording_in;
-use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::model::{AgentId, Fault, Scenario, SimDuration, Task, Time};
 use crate::trace::{Event, EventKind, Message, Payload, Trace, steps};
 
@@ -144,10 +143,10 @@ fn change_to_lost_request(scenario: &Scenario) -> Result<RunChange, NoRunReason>
 
 /// Refuses a circumstance that adds nothing to the run, or that cannot be simulated truthfully.
 fn check_can_add(circumstance: &Circumstance, run: &Trace) -> Result<(), NoRunReason> {
-    let changed = run.spec().edited(|parts| {
+    let changed = run.spec().edited(|scenario| {
         // The change may falsify the outcome that the run's file expects.
-        parts.base_scenario.expect = None;
-        parts.add_circumstance(circumstance.clone());
+        scenario.expect = None;
+        scenario.add_circumstance(circumstance.clone());
     });
 
     if let Circumstance::Rewording(_) = circumstance {
@@ -212,14 +211,14 @@ pub fn has_restart(run: &Trace) -> bool {
 /// `changed` is the run's spec with that circumstance, and without the outcome that its file expects.
 fn is_implied_by_scenario(circumstance: &Circumstance, run: &Trace, changed: &RunSpec) -> bool {
     let spec = run.spec();
-    let unchanged_without_expectation = spec.edited(|parts| parts.base_scenario.expect = None);
-    let has_same_settings = changed.settings() == unchanged_without_expectation.settings();
+    let unchanged_without_expectation = spec.edited(|scenario| scenario.expect = None);
+    let has_same_settings = changed.settings().to_bare() == unchanged_without_expectation.settings().to_bare();
     let mut other_tasks = run.agents().skip(1).map(|agent| run.task_of(agent));
     let task = &run.scenario().task;
 
     match circumstance {
         // A file can also state a rewording as its strategy's `drift`, which changes the arguments of a retry.
-        Circumstance::Rewording(_) => rewording_in(spec.base_scenario()).is_some(),
+        Circumstance::Rewording(_) => spec.base_scenario().rewording_of_strategy().is_some(),
         // The circumstance has two parts: a setting (the service stores errors) and a 500 after the first effect.
         Circumstance::ErrorAfterEffect => has_same_settings && has_error_after_first_effect(run),
         Circumstance::NoResponses => loses_every_response(run),

@@ -16,7 +16,6 @@
 //! that half is drawn.
 
 use retryscope_core::internal::caveat::{self, Caveat};
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::{names, steps};
 use retryscope_core::model::Time;
 use retryscope_core::trace::story::key_words;

@@ -4,7 +4,6 @@
 //! An attempt is a client span, and its handling is a server span. The idempotency key is an HTTP header attribute. IDs
 //! are derived from the scenario and the start time is fixed, so the output is deterministic.
 
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::key::hex;
 use retryscope_core::report::json::pretty;
 use retryscope_core::trace::Trace;

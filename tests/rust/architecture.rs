@@ -320,19 +320,3 @@ fn tests_of_the_core_and_io_crates_live_in_the_tests_directory() {
         }
     }
 }
-
-/// The released `Trace::scenario` has to return a `Scenario`, so no type can prevent this way of dropping a record.
-#[test]
-fn no_run_starts_from_the_scenario_of_another() {
-    let restarts =
-        Regex::new(r"RunSpec::from_scenario\([^;]*?\.(scenario|base_scenario|to_scenario)\(\)(\.clone\(\))?\s*[)}]")
-            .unwrap();
-    assert!(restarts.is_match("RunSpec::from_scenario(trace.scenario().clone())"));
-    assert!(restarts.is_match("RunSpec::from_scenario(Scenario { fault, ..spec.base_scenario().clone() })"));
-
-    for file in rust_files(&support::repository("src")) {
-        let source = fs::read_to_string(&file).unwrap();
-        let found = source.lines().find(|line| line.contains("RunSpec::from_scenario(") && restarts.is_match(line));
-        assert_eq!(found, None, "{}: vary the run with RunSpec::with instead", file.display());
-    }
-}

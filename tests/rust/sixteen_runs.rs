@@ -97,7 +97,7 @@ fn compare_with_simulator(output: &str, change: impl Fn(&mut Scenario)) -> usize
     for strategy in STRATEGIES {
         for (fault, row) in Fault::presets().iter().zip(rows(output, strategy)) {
             let file = json!({"strategy": strategy.replace(' ', "-"), "fault": fault.name});
-            let spec = RunSpec::from_json(&file.to_string()).unwrap().edited(|parts| change(&mut parts.base_scenario));
+            let spec = RunSpec::from_json(&file.to_string()).unwrap().edited(|scenario| change(scenario));
             let run = spec.simulate().unwrap();
             let report = match run.tally().report().unwrap().1 {
                 Report::Completed => "Completed",

@@ -71,6 +71,6 @@ pub(crate) fn run_json(run: &Trace) -> Value {
 /// Simulates every cell of a map.
 pub(crate) fn finished(mut map: Map) -> Map {
     let (_, cells) = map.progress();
-    spec_of(&map.base).advance_map(&mut map, cells);
+    map.advance(cells);
     map
 }

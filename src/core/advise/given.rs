@@ -76,12 +76,12 @@ impl GivenAnswers {
             && *answered.key_source() == KeySource::None
             && settings.strategy.transport.as_ref().is_some_and(|sdk| sdk.repeats_key)
             && settings.contract.stores_keys();
-        answered.edited(|parts| {
+        answered.edited(|scenario| {
             if sdk_makes_key {
-                parts.base_scenario.strategy.key = KeySource::PerAttempt;
+                scenario.strategy.key = KeySource::PerAttempt;
             }
             if self.lacks_retention(&settings.contract) {
-                let contract = &mut parts.base_scenario.contract;
+                let contract = &mut scenario.contract;
                 vendor::mark_retention_as_guessed(contract);
                 // With that mark, it is no longer the preset whose name it has.
                 contract.name = Text::new(CUSTOM_SERVICE_NAME);

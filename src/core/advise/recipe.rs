@@ -67,8 +67,8 @@ fn try_with_fixed_service(spec: &RunSpec, changes: &Changes, stop: &AtomicBool, 
 fn prepared_for_safety_check(spec: &RunSpec) -> RunSpec {
     // The check injects its own faults, so `searched_spec` removes the user's.
     let faultless = searched_spec(spec);
-    let named = faultless.edited(|parts| {
-        parts.base_scenario.strategies_mut().for_each(|strategy| strategy.name = Text::new("recipe"));
+    let named = faultless.edited(|scenario| {
+        scenario.strategies_mut().for_each(|strategy| strategy.name = Text::new("recipe"));
     });
     // The recipe is meant to survive a model that rewords its retries, so check that too if the run allows it.
     try_add_rewording(&named).unwrap_or(named)

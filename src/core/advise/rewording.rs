@@ -21,8 +21,8 @@ pub(super) fn try_add_rewording(spec: &RunSpec) -> Option<RunSpec> {
     if spec.rewording().is_some() {
         return None;
     }
-    let reworded = spec
-        .edited(|parts| parts.add_circumstance(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario)));
+    let reworded =
+        spec.edited(|scenario| scenario.add_circumstance(CircumstanceKind::Rewording.with_default_options(scenario)));
 
     // Do not reword an argument that the user has declared material. If `description` is material, a call with a new
     // description is not a retry, and the harness would ask a person instead of resending.
@@ -39,5 +39,7 @@ pub(super) fn try_add_rewording(spec: &RunSpec) -> Option<RunSpec> {
 
 /// The same run with a model that repeats its words exactly.
 pub(super) fn without_rewording(spec: &RunSpec) -> RunSpec {
-    spec.edited(|parts| parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording))
+    spec.edited(|scenario| {
+        scenario.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording)
+    })
 }

@@ -12,15 +12,15 @@ use crate::recipe::fix::service::UNLOCKED_PROCESSING_MIN;
 
 /// The run into which the search injects faults.
 pub(super) fn searched_spec(spec: &RunSpec) -> RunSpec {
-    spec.edited(|parts| {
-        let faultless = scenario_without_fault_or_expectations(&parts.base_scenario);
-        parts.base_scenario = with_time_for_requests_to_overlap(&faultless);
+    spec.edited(|scenario| {
+        let faultless = scenario_without_fault_or_expectations(scenario);
+        *scenario = with_time_for_requests_to_overlap(&faultless);
     })
 }
 
 /// The user's client and service, without the stated fault or the outcome that the file expects.
 pub fn without_fault_or_expectations(spec: &RunSpec) -> RunSpec {
-    spec.edited(|parts| parts.base_scenario = scenario_without_fault_or_expectations(&parts.base_scenario))
+    spec.edited(|scenario| *scenario = scenario_without_fault_or_expectations(scenario))
 }
 
 /// Gives a service that does not lock its keys some processing time, if it has none.

@@ -18,7 +18,7 @@ pub use super::searched::without_fault_or_expectations;
 use super::{Advice, recipe, released};
 use crate::judgement::caveat;
 use crate::model::fault::{CallFault, RequestDelivery};
-use crate::model::spec::{HasSpec, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::model::{Fault, FaultPlan, Scenario, Text};
 use crate::recipe::fix::Changes;
 use crate::search::assumption::is_duplicate;
@@ -207,7 +207,7 @@ impl SpecAdvice {
     pub fn counterexample(&self) -> Option<RunSpec> {
         let Scenario { strategy, contract, .. } = self.spec.base_scenario();
         let name = Text::new(&format!("{} under {}", strategy.name, contract.name));
-        Some(self.simulate_example_failure()?.spec().edited(|parts| parts.base_scenario.name = name))
+        Some(self.simulate_example_failure()?.spec().edited(|scenario| scenario.name = name))
     }
 
     /// The run to save for CI. It has the fixed client if the advice proposes changes, and otherwise the current one.
@@ -280,8 +280,9 @@ impl From<&Advice> for SpecAdvice {
     }
 }
 
-impl HasSpec for SpecAdvice {
-    fn spec(&self) -> &RunSpec {
+impl SpecAdvice {
+    /// The input of the run.
+    pub const fn spec(&self) -> &RunSpec {
         &self.spec
     }
 }

@@ -4,7 +4,7 @@ use super::spec::{SpecAdvice, without_fault_or_expectations};
 use crate::model::Scenario;
 use crate::model::contract::Keys;
 use crate::model::kind::words;
-use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::model::strategy::{Attempts, KeySource, OnExhausted, Reaction, Survival, Verify};
 use crate::recipe::fix::{SendOnceReason, guessed_retention_warning};
 use crate::recipe::vendor;
@@ -191,6 +191,6 @@ pub(super) fn why_it_never_completes(run: &RunSpec, check: &SweepResult) -> Opti
 /// Whether the run without faults is right after this change.
 fn completes_with(run: &RunSpec, change: fn(&mut Scenario)) -> bool {
     let faultless = without_fault_or_expectations(&run.with_circumstances_inlined());
-    let changed = faultless.edited(|parts| change(&mut parts.base_scenario));
+    let changed = faultless.edited(|scenario| change(scenario));
     changed.simulate().is_ok_and(|trace| trace.worst() == OutcomeKind::Right)
 }

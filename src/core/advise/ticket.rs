@@ -35,7 +35,6 @@ mod procedure;
 use std::collections::BTreeSet;
 
 use super::spec::SpecAdvice;
-use crate::model::spec::HasSpec as _;
 use crate::model::text::capital;
 use crate::recipe::fix::{Changes, FixStep, longest_request_time};
 use crate::search::assumption::if_clause_suffix;

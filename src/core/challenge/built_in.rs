@@ -4,10 +4,10 @@ use serde_json::{Value, json};
 
 use super::spec::ChallengeSpec;
 use crate::lesson::retelling::retell_for_effect;
-use crate::model::Task;
 use crate::model::gallery::files;
-use crate::model::spec::{RunSpec, SpecParts};
+use crate::model::spec::RunSpec;
 use crate::model::strategy::KeySource;
+use crate::model::{Scenario, Task};
 
 /// The name and the JSON text of each file.
 const FILES: [(&str, &str); 14] = files! { "challenges":
@@ -42,7 +42,7 @@ fn read_with_task(text: &str, original_run: &RunSpec, task: &Task) -> Option<Cha
     file["scenario"]["task"] = json!(task);
     if let KeySource::Pinned(_) = original_run.key_source() {
         // The material arguments must be those of the new task. Pinning the key again chooses them.
-        let pinned = original_run.edited(|parts| parts.base_scenario.task = task.clone()).edited(SpecParts::pin_key);
+        let pinned = original_run.edited(|scenario| scenario.task = task.clone()).edited(Scenario::pin_key);
         file["scenario"]["strategy"]["material"] = json!(pinned.key_source().pin_options()?.material);
     }
 

@@ -15,8 +15,8 @@ use super::{Challenge, Kind};
 use crate::lesson::retelling::retell_for_effect;
 use crate::model::circumstance::{Circumstance, CircumstanceKind};
 use crate::model::gallery::files;
-use crate::model::spec::{RunSpec, SpecParts};
-use crate::model::{Strategy, Task};
+use crate::model::spec::RunSpec;
+use crate::model::{Scenario, Strategy, Task};
 
 const FILES: [(&str, &str); 17] = files! { "earlier-challenges":
     "01-naive-retry" "02-verify-then-retry" "03-new-key-each-time" "04-hashed-key"
@@ -65,12 +65,12 @@ impl ChallengeSpec {
 }
 
 fn with_reworded_retry(spec: &RunSpec, strategy: &Strategy, rewording: Circumstance) -> RunSpec {
-    let reworded = spec.edited(|parts| parts.add_circumstance(rewording));
+    let reworded = spec.edited(|scenario| scenario.add_circumstance(rewording));
 
     // Read a plain `per-intent` key as pinned. It does not say whether the key changes with the words, so a rewording
     // could not be simulated otherwise. Any other strategy, including one without a key, stays as it is.
     let is_ambiguous_per_intent_key = !strategy.is_key_known_after_rewording();
-    if is_ambiguous_per_intent_key { reworded.edited(SpecParts::pin_key) } else { reworded }
+    if is_ambiguous_per_intent_key { reworded.edited(Scenario::pin_key) } else { reworded }
 }
 
 /// The name in [`FILES`] of the file that this challenge is a copy of, if any.

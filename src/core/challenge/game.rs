@@ -21,8 +21,8 @@ use slot::{MessageFate, PlanSlot};
 use super::spec::ChallengeSpec;
 use super::trick::Trick;
 use crate::model::circumstance::Circumstance;
-use crate::model::spec::{HasSpec as _, RunSpec, SpecParts};
-use crate::model::{AgentId, SimDuration, Text, Time};
+use crate::model::spec::RunSpec;
+use crate::model::{AgentId, Scenario, SimDuration, Text, Time};
 use crate::sim::TooManyEvents;
 use crate::trace::{Message, MessageId, Trace};
 
@@ -103,7 +103,7 @@ impl Game {
         // placeholder that says "March invoice" both times. The trick `Reword` then changes only the retry.
         if let Some(Circumstance::Rewording(rewording)) = rules.circumstance_of(Trick::Reword) {
             let placeholder = Circumstance::Rewording(rewording.with_same_words());
-            start = start.edited(|parts| parts.add_circumstance(placeholder));
+            start = start.edited(|scenario| scenario.add_circumstance(placeholder));
         }
 
         let mut game = Self {
@@ -195,19 +195,19 @@ impl Game {
         // A trick can add a circumstance later. Include them all now, so that the listing stays the same when the
         // player crashes the agent, for example.
         let circumstances = self.challenge.possible_circumstances();
-        self.start.edited(|parts| parts.circumstances = circumstances)
+        self.start.edited(|scenario| scenario.circumstances = circumstances)
     }
 
     fn spec_with_moves(&self) -> RunSpec {
         let latency = self.latency();
-        self.start.edited(|parts| {
+        self.start.edited(|scenario| {
             for (slot, fate) in &self.fates {
-                slot.write_fate(*fate, latency, &mut parts.base_scenario.fault.plan);
+                slot.write_fate(*fate, latency, &mut scenario.fault.plan);
             }
             for circumstance in &self.circumstances {
-                parts.add_circumstance(circumstance.clone());
+                scenario.add_circumstance(circumstance.clone());
             }
-            rename_fault_if_empty(parts);
+            rename_fault_if_empty(scenario);
         })
     }
 
@@ -235,8 +235,8 @@ impl Game {
 }
 
 /// A challenge names the player's fault plan "yours". While that plan is empty, "none" is more accurate.
-fn rename_fault_if_empty(parts: &mut SpecParts) {
-    if parts.base_scenario.fault.plan.is_empty() {
-        parts.base_scenario.fault.name = Text::new("none");
+fn rename_fault_if_empty(scenario: &mut Scenario) {
+    if scenario.fault.plan.is_empty() {
+        scenario.fault.name = Text::new("none");
     }
 }

@@ -21,7 +21,7 @@ use super::search::Moves;
 use super::spec::ChallengeSpec;
 use crate::model::kind::words;
 use crate::model::number::counted;
-use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::model::{FaultPlan, Text};
 use crate::search::fix::is_unsafe;
 use crate::search::safety::Failure;

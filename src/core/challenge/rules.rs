@@ -80,7 +80,7 @@ impl ChallengeRules {
     }
 
     pub(super) fn without_offered_circumstances(&self, run: &RunSpec) -> RunSpec {
-        run.edited(|parts| parts.circumstances.retain(|circumstance| !self.offers(circumstance)))
+        run.edited(|scenario| scenario.circumstances.retain(|circumstance| !self.offers(circumstance)))
     }
 
     pub(super) fn offers(&self, circumstance: &Circumstance) -> bool {

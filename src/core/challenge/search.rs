@@ -112,14 +112,13 @@ impl ChallengeSpec {
 
     /// Returns a copy of `run` with the challenge's fixed circumstances and these moves.
     pub fn run_with_moves(&self, run: &RunSpec, moves: &Moves) -> RunSpec {
-        self.in_circumstances(run, &moves.circumstances)
-            .edited(|parts| parts.base_scenario.fault.plan = moves.plan.clone())
+        self.in_circumstances(run, &moves.circumstances).edited(|scenario| scenario.fault.plan = moves.plan.clone())
     }
 
     /// Returns a copy of `run` with the challenge's fixed circumstances and the `chosen` ones.
     pub(super) fn in_circumstances(&self, run: &RunSpec, chosen: &[Circumstance]) -> RunSpec {
         let circumstances = [self.initial_run().circumstances(), chosen].concat();
-        run.edited(|parts| parts.circumstances = circumstances)
+        run.edited(|scenario| scenario.circumstances = circumstances)
     }
 
     /// Every set of offered circumstances that is within the limit on moves, smallest first: `[], [a], [b], [a, b]`.
@@ -216,7 +215,7 @@ impl ChallengeSpec {
 
         let mut specs = Vec::new();
         for strategy in candidates(initial_run.base_scenario()) {
-            let unpinned = initial_run.edited(|parts| parts.base_scenario.strategy = strategy);
+            let unpinned = initial_run.edited(|scenario| scenario.strategy = strategy);
             // Pinning affects only a `PerIntent` key. For example, a variant without a key stays as it is.
             let spec = if may_pin_keys { unpinned.with_pinned_key() } else { unpinned };
             specs.extend(self.rules.key_lifetimes.iter().filter_map(|lifetime| with_lifetime(&spec, *lifetime)));
@@ -227,7 +226,7 @@ impl ChallengeSpec {
 
     /// Earlier releases could not pin a key, and their challenges must keep their grades. So the standard policies pin
     /// their keys only if the challenge uses a feature that those releases lacked.
-    const fn may_pin_standard_policies(&self, initial_run: &RunSpec) -> bool {
+    fn may_pin_standard_policies(&self, initial_run: &RunSpec) -> bool {
         let rules_use_newer_feature = self.rules.offers_circumstances_or_lifetimes();
         let run_uses_newer_feature = !initial_run.is_bare_scenario();
         rules_use_newer_feature || run_uses_newer_feature
@@ -238,5 +237,5 @@ impl ChallengeSpec {
 fn with_lifetime(spec: &RunSpec, key_lifetime: SimDuration) -> Option<RunSpec> {
     let mut options = spec.key_source().pin_options()?.clone();
     options.key_lifetime = key_lifetime;
-    Some(spec.edited(|parts| parts.base_scenario.strategy.key = KeySource::Pinned(options)))
+    Some(spec.edited(|scenario| scenario.strategy.key = KeySource::Pinned(options)))
 }

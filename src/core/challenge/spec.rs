@@ -7,7 +7,7 @@ use super::monitor::SearchMonitor;
 use super::rules::ChallengeRules;
 use super::{Challenge, Kind};
 use crate::model::circumstance::{Circumstance, CircumstanceKind};
-use crate::model::spec::{HasSpec, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::model::{Fault, FaultPlan, Text};
 
 #[derive(Clone, Debug, PartialEq)]
@@ -62,8 +62,7 @@ impl ChallengeSpec {
 
     /// The run that the player starts with. It has none of the circumstances that the player can choose to add.
     pub fn initial_run(&self) -> RunSpec {
-        self.rules.without_offered_circumstances(&self.spec).edited(|parts| {
-            let scenario = &mut parts.base_scenario;
+        self.rules.without_offered_circumstances(&self.spec).edited(|scenario| {
             // A player who fixes a strategy first sees it under the file's fault. Other players inject their own.
             if self.challenge.kind != Kind::Mend {
                 scenario.fault = Fault { name: Text::new("yours"), plan: FaultPlan::default() };
@@ -86,8 +85,9 @@ impl ChallengeSpec {
     }
 }
 
-impl HasSpec for ChallengeSpec {
-    fn spec(&self) -> &RunSpec {
+impl ChallengeSpec {
+    /// The input of the run.
+    pub const fn spec(&self) -> &RunSpec {
         &self.spec
     }
 }

@@ -8,7 +8,7 @@
 use super::Judgement;
 use crate::model::fault::RequestDelivery;
 use crate::model::kind::words;
-use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::model::text::capital;
 use crate::model::{SimDuration, Time};
 use crate::trace::warnings::other_arguments_warning;

@@ -8,7 +8,6 @@
 use super::BeatStaging;
 use crate::model::circumstance::{Circumstance, Rewording};
 use crate::model::spec::RunSpec;
-use crate::model::spec::conversion::rewording_in;
 use crate::model::strategy::KeySource;
 use crate::model::{Scenario, Text};
 
@@ -16,7 +15,7 @@ pub(super) fn upgrade_imitated_pins(beats: &mut [BeatStaging]) {
     // A caption does not say which argument is reworded, so the upgrade borrows a rewording from another page, whose
     // strategy has a drift such as `{"description": "Bill for March"}`.
     let scenarios = beats.iter().filter_map(|beat| old_format_scenario(beat.run.as_ref()?));
-    let mut rewordings: Vec<Rewording> = scenarios.filter_map(rewording_in).collect();
+    let mut rewordings: Vec<Rewording> = scenarios.filter_map(Scenario::rewording_of_strategy).collect();
     rewordings.dedup();
 
     for beat in beats {
@@ -57,7 +56,7 @@ fn upgrade_run(run: &mut RunSpec, captions: &[Text], rewordings: &[Rewording]) {
     } else {
         None
     };
-    let with_rewording = run.edited(|parts| parts.circumstances.extend(rewording.map(Circumstance::Rewording)));
+    let with_rewording = run.edited(|scenario| scenario.circumstances.extend(rewording.map(Circumstance::Rewording)));
     let upgraded = with_rewording.with_pinned_key();
 
     // The page must still show the run that its author saw.

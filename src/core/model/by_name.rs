@@ -63,26 +63,14 @@ pub fn deserialize<'de, T: Preset + Deserialize<'de>, D: Deserializer<'de>>(dese
     json::preset_or::<D, T, T>(deserializer, &T::names(), T::OTHERWISE, T::named)
 }
 
-/// Serde support for an optional field.
-pub mod option {
-    use super::{Deserialize, Deserializer, Preset, Serialize, Serializer};
-
-    /// Like [`super::serialize`], for an `Option`.
-    pub fn serialize<T: Preset + Serialize, S: Serializer>(
-        value: &Option<T>,
-        serializer: S,
-    ) -> Result<S::Ok, S::Error> {
-        match value {
-            Some(value) => super::serialize(value, serializer),
-            None => serializer.serialize_none(),
-        }
-    }
-
-    /// Like [`super::deserialize`], for an `Option`.
-    pub fn deserialize<'de, T: Preset + Deserialize<'de>, D: Deserializer<'de>>(
-        deserializer: D,
-    ) -> Result<Option<T>, D::Error> {
-        super::deserialize(deserializer).map(Some)
+/// Like [`serialize`], for an `Option`.
+pub fn serialize_option<T: Preset + Serialize, S: Serializer>(
+    value: &Option<T>,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    match value {
+        Some(value) => serialize(value, serializer),
+        None => serializer.serialize_none(),
     }
 }
 

@@ -104,6 +104,21 @@ impl Circumstance {
     }
 }
 
+impl Scenario {
+    /// Adds a circumstance, which replaces an earlier one of its kind.
+    pub fn add_circumstance(&mut self, added: Circumstance) {
+        self.circumstances.retain(|other| other.kind() != added.kind());
+        self.circumstances.push(added);
+    }
+
+    pub(crate) fn rewording(&self) -> Option<&Rewording> {
+        self.circumstances.iter().find_map(|circumstance| match circumstance {
+            Circumstance::Rewording(rewording) => Some(rewording),
+            _ => None,
+        })
+    }
+}
+
 /// A [`Circumstance`] without its *options*, such as the time of a crash or the words of a retry.
 ///
 /// Circumstances are applied to a scenario in this order. For example, `SecondWorker` adds its agent before `Restart`

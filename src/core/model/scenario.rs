@@ -1,5 +1,4 @@
-//! The input of a run, such as `{ "strategy": "naive-retry", "fault": "lost-ack" }`. A `RunSpec` adds circumstances,
-//! and pinned or hashed keys.
+//! The input of a run, such as `{ "strategy": "naive-retry", "fault": "lost-ack" }`.
 //!
 //! Agent 0 has the scenario's own `task` and `strategy`. Agent 1 is `others[0]`, and so on. Text for users counts
 //! agents from 1.
@@ -10,9 +9,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::by_name::{self, is_default, present};
+use super::circumstance::Circumstance;
 use super::contract::Contract;
 use super::fault::Fault;
-use super::json;
+
 use super::kind::OutcomeKind;
 use super::number::WholeNumber;
 use super::strategy::{Jitter, Strategy};
@@ -25,7 +25,7 @@ mod check;
 /// The complete input of a run. The same scenario gives the same trace on every machine.
 ///
 /// Only `strategy` and `fault` are required. Presets can be given by name.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Scenario {
@@ -37,7 +37,7 @@ pub struct Scenario {
     #[serde(default)]
     pub task: Task,
     /// How the agent retries: a preset's name, or an object.
-    #[serde(with = "by_name")]
+    #[serde(serialize_with = "by_name::serialize")]
     #[cfg_attr(feature = "schema", schemars(with = "by_name::Named<Strategy>"))]
     pub strategy: Strategy,
     /// The faults to inject: a preset's name, or a plan.
@@ -45,7 +45,7 @@ pub struct Scenario {
     #[cfg_attr(feature = "schema", schemars(with = "by_name::Named<Fault>"))]
     pub fault: Fault,
     /// The service's idempotency guarantees: a preset's name, or an object.
-    #[serde(default, with = "by_name")]
+    #[serde(default, serialize_with = "by_name::serialize")]
     #[cfg_attr(feature = "schema", schemars(with = "by_name::Named<Contract>"))]
     pub contract: Contract,
     /// How long messages take.
@@ -62,6 +62,10 @@ pub struct Scenario {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "schema", schemars(!skip_serializing_if, length(max = 7)))]
     pub others: Vec<Agent>,
+    /// Circumstances that hold for the whole run, in any order. Each is a word, or an object that also gives its times.
+    #[serde(rename = "whatIf", default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(feature = "schema", schemars(!skip_serializing_if, with = "Vec<super::circumstance::WhatIfEntry>"))]
+    pub circumstances: Vec<Circumstance>,
     /// A description. It does not affect the run.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "About"))]
@@ -125,7 +129,7 @@ impl Expect {
 }
 
 /// An additional agent.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Agent {
@@ -137,7 +141,7 @@ pub struct Agent {
     #[cfg_attr(feature = "schema", schemars(with = "Task"))]
     pub task: Option<Task>,
     /// Its retry strategy. Defaults to the first agent's.
-    #[serde(default, with = "by_name::option", skip_serializing_if = "Option::is_none")]
+    #[serde(default, serialize_with = "by_name::serialize_option", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(with = "by_name::Named<Strategy>"))]
     pub strategy: Option<Strategy>,
 }
@@ -187,6 +191,7 @@ impl Scenario {
             horizon: Self::HORIZON,
             seed: 0,
             others: Vec::new(),
+            circumstances: Vec::new(),
             about: None,
             expect: None,
         }
@@ -195,14 +200,6 @@ impl Scenario {
     /// A copy whose horizon is long enough for a message delayed by `longest_delay` to arrive.
     pub fn with_horizon_for(&self, longest_delay: SimDuration) -> Self {
         Self { horizon: self.horizon.max(longest_delay), ..self.clone() }
-    }
-
-    /// Parses a scenario file and [validates](Scenario::check) it.
-    ///
-    /// Refuses a file that lists circumstances (`whatIf`), or whose key is `pinned` or `hashed`, because this type
-    /// cannot hold them. Use `RunSpec::from_json` for such a file.
-    pub fn from_json(text: &str) -> Result<Self, json::Errors> {
-        json::Document::parse_authored(text)?.convert(|scenario: Self| scenario.check().map(|()| scenario))
     }
 
     /// The scenario as JSON with presets expanded, so that their fields can be edited.
@@ -236,6 +233,41 @@ impl Scenario {
     /// The task, strategy and start time of each agent.
     pub fn all_agent_settings(&self) -> impl Iterator<Item = (&Task, &Strategy, SimDuration)> {
         (0..=self.others.len()).map(|n| self.agent_settings(n))
+    }
+
+    /// The first agent's strategy, and that of each other agent that has its own.
+    pub(crate) fn strategies(&self) -> impl Iterator<Item = &Strategy> {
+        std::iter::once(&self.strategy).chain(self.others.iter().filter_map(|other| other.strategy.as_ref()))
+    }
+
+    /// Whether the scenario has no circumstance, and no pinned or hashed key. A real client can run only such a scenario.
+    #[inline]
+    pub fn is_bare(&self) -> bool {
+        self.circumstances.is_empty() && self.strategies().all(|strategy| strategy.key.is_plain())
+    }
+
+    /// A copy without circumstances, and with `per-intent` in place of each pinned or hashed key.
+    pub(crate) fn to_bare(&self) -> Self {
+        let mut copy = Self { circumstances: Vec::new(), ..self.clone() };
+        copy.strategies_mut().for_each(|strategy| *strategy = strategy.with_plain_key());
+        copy
+    }
+
+    /// The first agent's strategy, and that of each other agent that has its own.
+    pub(crate) fn strategies_mut(&mut self) -> impl Iterator<Item = &mut Strategy> {
+        let others = self.others.iter_mut().filter_map(|other| other.strategy.as_mut());
+        std::iter::once(&mut self.strategy).chain(others)
+    }
+
+    /// Calls `change` on the first agent's strategy, and on that of each other agent that has its own.
+    pub(crate) fn change_strategies(&mut self, change: impl FnMut(&mut Strategy)) {
+        self.strategies_mut().for_each(change);
+    }
+
+    /// An agent's strategy, for editing. An agent that shared the first agent's strategy gets a copy of its own.
+    pub(crate) fn ensure_own_strategy(&mut self, agent: usize) -> &mut Strategy {
+        let Self { strategy: first, others, .. } = self;
+        if agent == 0 { first } else { others[agent - 1].strategy.get_or_insert_with(|| first.clone()) }
     }
 
     /// Whether any backoff has jitter, in which case one run is only a sample.

@@ -1,117 +1,94 @@
-//! The complete input of a run: a [`Scenario`] and its circumstances.
+//! A [`Scenario`] that is ready to run: its circumstances have been applied.
+//!
+//! For example, this file restarts the agent, and loses every response:
+//!
+//! ```json
+//! { "strategy": "pinned-key", "fault": "none", "whatIf": ["agent-restarts", "no-responses"] }
+//! ```
+//!
+//! Its [`RunSpec`] has two scenarios, which give the same run:
+//!
+//! | Scenario | Is | In the example |
+//! |---|---|---|
+//! | [`RunSpec::base_scenario`] | As its file states it | The strategy has no `crash`. Both circumstances are listed. |
+//! | [`RunSpec::settings`] | With the circumstances applied | The strategy has a `crash`. Only `no-responses` is listed. |
 
 mod check;
 pub(crate) mod conversion;
 mod describe;
 pub(crate) mod file;
 mod inlining;
-mod parts;
-mod pin;
 
+mod pin;
 mod presets;
 #[cfg(feature = "schema")]
 pub(crate) mod schema;
 
-use std::ops::Deref;
 use std::sync::Arc;
 
 pub use describe::SetupDescription;
-pub(crate) use inlining::rename_changed_presets;
-pub use parts::SpecParts;
+
 pub use pin::PinOptions;
 
 use super::circumstance::{Circumstance, Rewording};
 use super::strategy::KeySource;
 use super::{AgentId, Fault, Scenario, SimDuration, Strategy};
 
-/// A scenario, the source of each agent's key, and the circumstances. Cloning is cheap.
+/// A scenario, and the settings that result from its circumstances. Cloning is cheap.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunSpec {
-    /// The scenario with the circumstances applied.
-    settings: EffectiveSettings,
-    /// The user's choices: the base scenario, the circumstances, and the pinned or hashed keys.
-    ///
-    /// `None` for a *bare scenario*, which has no circumstance and no such key. Its two views are equal, so `settings`
-    /// serves as both. That saves a copy, and lets the scenario be changed in place.
-    parts: Option<Arc<SpecParts>>,
-}
-
-/// A run's scenario with its circumstances applied, for reading only. Simulating it would lose a pinned key, so this
-/// wrapper ensures that `.clone()` does not give a [`Scenario`] by accident.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct EffectiveSettings(Arc<Scenario>);
-
-impl Deref for EffectiveSettings {
-    type Target = Scenario;
-
-    #[inline]
-    fn deref(&self) -> &Scenario {
-        &self.0
-    }
-}
-
-/// Gives our crates the spec of a public type, without adding a public method to it.
-pub trait HasSpec {
-    /// The complete input of the run.
-    fn spec(&self) -> &RunSpec;
+    settings: Arc<Scenario>,
+    /// `None` if the scenario has no circumstance, and so equals `settings`. That saves a copy, and lets the scenario
+    /// be changed in place.
+    base: Option<Arc<Scenario>>,
 }
 
 impl RunSpec {
-    /// A spec with this scenario, and nothing else. To vary a run, use [`RunSpec::edited`].
+    /// Applies the scenario's circumstances.
     pub fn from_scenario(scenario: impl Into<Arc<Scenario>>) -> Self {
-        let scenario = scenario.into();
-        let parts =
-            (!scenario.has_plain_keys()).then(|| Arc::new(SpecParts::from_scenario(Scenario::clone(&scenario))));
-        Self { settings: EffectiveSettings(scenario), parts }
-    }
-
-    /// Derives the settings from parts that were just read or edited.
-    fn of_parts(mut parts: SpecParts) -> Self {
-        // The preset `pinned-intent-key` needs a record once the model rewords, to resend its first arguments.
-        parts.upgrade_pinned_intent_key_if_reworded();
-
-        if parts.circumstances.is_empty() {
-            return Self::from_scenario(parts.base_scenario);
+        let mut scenario = scenario.into();
+        if scenario.circumstances.is_empty() {
+            return Self { settings: scenario, base: None };
         }
-        let settings = parts.apply_circumstances().scenario;
-        Self { settings: EffectiveSettings(Arc::new(settings)), parts: Some(Arc::new(parts)) }
+
+        // The preset `pinned-intent-key` needs a record once the model rewords, to resend its first arguments.
+        Arc::make_mut(&mut scenario).upgrade_pinned_intent_key_if_reworded();
+        let (settings, _left_out) = scenario.apply_circumstances();
+        Self { settings: Arc::new(settings), base: Some(scenario) }
     }
 
-    /// A copy with some parts changed, and its settings derived again.
-    pub fn edited(&self, change: impl FnOnce(&mut SpecParts)) -> Self {
-        let mut parts = match self.parts() {
-            Some(parts) => parts.clone(),
-            None => SpecParts::from_scenario(self.base_scenario().clone()),
-        };
-        change(&mut parts);
-        Self::of_parts(parts)
+    /// A copy with a changed base scenario, whose circumstances are applied again.
+    pub fn edited(&self, change: impl FnOnce(&mut Scenario)) -> Self {
+        let mut scenario = self.base_scenario().clone();
+        change(&mut scenario);
+        Self::from_scenario(scenario)
     }
 
     /// A copy under another fault.
     pub fn with_fault(&self, fault: Fault) -> Self {
-        self.edited(|parts| parts.base_scenario.fault = fault)
+        self.edited(|scenario| scenario.fault = fault)
     }
 
     /// A copy that waits long enough after the last report (its *horizon*) for a message with this delay to arrive.
     pub fn with_horizon_for(&self, longest_delay: SimDuration) -> Self {
-        self.edited(|parts| parts.base_scenario.horizon = parts.base_scenario.horizon.max(longest_delay))
+        self.edited(|scenario| scenario.horizon = scenario.horizon.max(longest_delay))
     }
 
-    /// The scenario as its file states it, without the circumstances.
+    /// The scenario as its file states it. Its circumstances have not been applied.
     pub fn base_scenario(&self) -> &Scenario {
-        self.parts().map_or(&self.settings, |parts| &parts.base_scenario)
+        self.base.as_ref().unwrap_or(&self.settings)
     }
 
-    /// The settings in force.
+    /// The scenario with its circumstances applied. It lists only those that no field can express.
     #[inline]
-    pub const fn settings(&self) -> &EffectiveSettings {
+    pub fn settings(&self) -> &Scenario {
         &self.settings
     }
 
-    /// Whether the spec is only a scenario: it has no circumstance, and no `pinned` or `hashed` key.
+    /// Whether the base scenario is [bare](Scenario::is_bare).
     #[inline]
-    pub const fn is_bare_scenario(&self) -> bool {
-        self.parts.is_none()
+    pub fn is_bare_scenario(&self) -> bool {
+        self.base_scenario().is_bare()
     }
 
     /// Where the first agent gets its key.
@@ -138,17 +115,18 @@ impl RunSpec {
 
     /// The circumstances, in the order in which they were added.
     pub fn circumstances(&self) -> &[Circumstance] {
-        self.parts().map_or(&[], |parts| &parts.circumstances)
+        &self.base_scenario().circumstances
     }
 
     /// The circumstances that are not simulated, because they would add an agent beyond [`Scenario::AGENTS_MAX`], as
     /// `second-worker` does in a file that has that many. Such a run never counts as a pass.
     pub fn unsimulated_circumstances(&self) -> Vec<&Circumstance> {
         let is_full = self.settings.others.len() + 1 >= Scenario::AGENTS_MAX;
-        match self.parts() {
-            Some(parts) if is_full => parts.apply_circumstances().unsimulated,
-            _ => Vec::new(),
+        if !is_full {
+            return Vec::new();
         }
+        let (_settings, left_out) = self.base_scenario().apply_circumstances();
+        left_out
     }
 
     /// How long after a report of unknown a person looks in the ledger. `None` if no person takes part.
@@ -161,44 +139,15 @@ impl RunSpec {
 
     /// How the model rewords its later calls, if it does.
     pub fn rewording(&self) -> Option<&Rewording> {
-        self.parts()?.rewording()
+        self.base_scenario().rewording()
     }
 
-    pub(crate) fn parts(&self) -> Option<&SpecParts> {
-        self.parts.as_deref()
-    }
-
-    /// Changes the scenario in place. A run against a real client does that for every request. Such a run has no
-    /// `parts`, so its spec is not rebuilt each time.
+    /// Like [`Self::edited`], but in place. A run against a real client does this for every request.
     pub(crate) fn change_scenario(&mut self, change: impl FnOnce(&mut Scenario)) {
-        if self.parts.is_some() {
-            *self = self.edited(|parts| change(&mut parts.base_scenario));
+        if self.base.is_some() {
+            *self = self.edited(change);
         } else {
-            change(Arc::make_mut(&mut self.settings.0));
+            change(Arc::make_mut(&mut self.settings));
         }
-    }
-}
-
-impl Scenario {
-    /// The first agent's strategy, and that of each other agent that has its own.
-    pub(crate) fn strategies(&self) -> impl Iterator<Item = &Strategy> {
-        std::iter::once(&self.strategy).chain(self.others.iter().filter_map(|other| other.strategy.as_ref()))
-    }
-
-    pub(crate) fn has_plain_keys(&self) -> bool {
-        self.strategies().all(|strategy| strategy.key.is_plain())
-    }
-
-    /// A copy with `per-intent` in place of each pinned or hashed key.
-    pub(crate) fn with_plain_keys(&self) -> Self {
-        let mut copy = self.clone();
-        copy.strategies_mut().for_each(|strategy| *strategy = strategy.with_plain_key());
-        copy
-    }
-
-    /// The first agent's strategy, and that of each other agent that has its own.
-    pub(crate) fn strategies_mut(&mut self) -> impl Iterator<Item = &mut Strategy> {
-        let others = self.others.iter_mut().filter_map(|other| other.strategy.as_mut());
-        std::iter::once(&mut self.strategy).chain(others)
     }
 }

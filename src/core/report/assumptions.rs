@@ -8,7 +8,6 @@ use serde_json::{Value, json};
 
 use super::outline::{Cut, Outline};
 use crate::model::SimDuration;
-use crate::model::spec::HasSpec as _;
 use crate::model::text::capital;
 use crate::search::assumption::{Assumption, if_clause_suffix};
 use crate::search::safety::Failure;

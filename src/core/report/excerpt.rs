@@ -18,7 +18,6 @@ use std::collections::BTreeMap;
 
 use super::outline::{Cut, Outline};
 use crate::model::Time;
-use crate::model::spec::HasSpec as _;
 use crate::model::text::capital;
 use crate::search::safety::Failure;
 use crate::trace::steps::{self, StepKind};

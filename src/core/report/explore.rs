@@ -26,7 +26,6 @@ use super::outline::{Outline, ReportLength};
 use super::{assumptions, excerpt, fix, thousands, truncated_name};
 use crate::model::kind::words::outcome_words;
 use crate::model::number::counted;
-use crate::model::spec::HasSpec as _;
 use crate::recipe::fix::{Changes, guessed_retention_warning};
 use crate::search::FaultKind;
 use crate::search::assumption::PERSON_MUST_WAIT_SENTENCE;
@@ -51,11 +50,11 @@ const NO_COPIES_HINT: &str = "Without keys, no client survives a request that th
                               the client can prevent, add --no-copies.";
 
 /// The verdict with its assumptions, the run that proves it and the fix, followed by the bounds and the counts.
-pub fn text(file: Option<&str>, search: &Exploration<'_>) -> String {
+pub fn text(file: Option<&str>, search: &Exploration) -> String {
     text_of_length(file, search, ReportLength::Full)
 }
 
-pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, length: ReportLength) -> String {
+pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration, length: ReportLength) -> String {
     let verdict = SearchVerdict::of(search);
     let mut report = Outline::default();
     add_verdict(&mut report, &subject(file, search), search, &verdict);
@@ -91,7 +90,7 @@ pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration<'_>, lengt
 }
 
 /// The file, or else the names of the strategy and the contract.
-fn subject(file: Option<&str>, search: &Exploration<'_>) -> String {
+fn subject(file: Option<&str>, search: &Exploration) -> String {
     let scenario = search.scenario();
     match file {
         Some(file) => file.to_owned(),
@@ -101,7 +100,7 @@ fn subject(file: Option<&str>, search: &Exploration<'_>) -> String {
     }
 }
 
-fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, verdict: &SearchVerdict) {
+fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration, verdict: &SearchVerdict) {
     let assumed = Assumptions::of_exploration(search);
     let forbidden = forbidden_outcomes(search).join(" or ");
     match verdict {
@@ -144,7 +143,7 @@ fn add_verdict(report: &mut Outline, subject: &str, search: &Exploration<'_>, ve
 }
 
 /// Returns whether the client needs a fix, which decides what the report's footer suggests.
-fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: &Failure) -> ClientFix {
+fn add_example_and_fix(report: &mut Outline, search: &Exploration, failure: &Failure) -> ClientFix {
     excerpt::add_example(report, failure);
     // The user may have forbidden an outcome in which the client did nothing wrong, such as a truthful "unknown".
     if failure_kind(failure) == FailureKind::ForbiddenButHonest {
@@ -161,7 +160,7 @@ fn add_example_and_fix(report: &mut Outline, search: &Exploration<'_>, failure: 
     client_fix
 }
 
-fn add_bounds(report: &mut Outline, search: &Exploration<'_>) {
+fn add_bounds(report: &mut Outline, search: &Exploration) {
     let findings = search.findings();
     let redundant_plans = findings.idle;
     let extra = search.extra_runs();
@@ -189,11 +188,11 @@ fn add_bounds(report: &mut Outline, search: &Exploration<'_>) {
     }
 }
 
-fn describe_unsimulated_circumstances(search: &Exploration<'_>) -> Vec<String> {
+fn describe_unsimulated_circumstances(search: &Exploration) -> Vec<String> {
     search.spec().describe_setup().left_out
 }
 
-fn plans_per_outcome(search: &Exploration<'_>) -> Vec<String> {
+fn plans_per_outcome(search: &Exploration) -> Vec<String> {
     let mut lines = vec![String::new(), "Plans per outcome (for probabilities, use retryscope odds):".to_owned()];
     for kind in OutcomeKind::ALL {
         let count = thousands(search.findings().counts.of(kind));
@@ -210,7 +209,7 @@ fn plans_per_outcome(search: &Exploration<'_>) -> Vec<String> {
 
 /// Adds the worst outcome of each kind of extra run. These lines are normally printed only with `--details`. But if
 /// `--forbid` has let a wrong outcome pass, its line is always printed, so that the user does not miss it.
-fn add_extra_runs(report: &mut Outline, search: &Exploration<'_>, has_failed: bool) {
+fn add_extra_runs(report: &mut Outline, search: &Exploration, has_failed: bool) {
     for ExtraRunOutcome { trigger_text, worst_outcome, .. } in extra_run_outcomes(search.extra_runs()) {
         let line = format!("Worst outcome of {trigger_text}: {worst_outcome}.");
         if is_wrong(worst_outcome) && !has_failed {
@@ -221,13 +220,13 @@ fn add_extra_runs(report: &mut Outline, search: &Exploration<'_>, has_failed: bo
     }
 }
 
-fn forbidden_outcomes(search: &Exploration<'_>) -> Vec<&'static str> {
+fn forbidden_outcomes(search: &Exploration) -> Vec<&'static str> {
     search.forbid().iter().map(|forbid| forbid.name()).collect()
 }
 
 /// The counts in a line:
 /// `1,296 of 1,296 plans, at most 4 calls and 3 faults: 0 duplicates, 0 missing, 12 honest unknown.`
-fn summary_line(search: &Exploration<'_>) -> String {
+fn summary_line(search: &Exploration) -> String {
     let findings = search.findings();
     let bounds = search.bounds();
     let plans = thousands(findings.plans());
@@ -240,7 +239,7 @@ fn summary_line(search: &Exploration<'_>) -> String {
 }
 
 /// Says which extra run, or how many plans, ended in a forbidden outcome.
-fn describe_forbidden_runs(search: &Exploration<'_>, failure: &Failure) -> String {
+fn describe_forbidden_runs(search: &Exploration, failure: &Failure) -> String {
     let findings = search.findings();
     let example = &failure.counterexample;
     let is_extra_run = failure.trigger != Trigger::Faults;
@@ -253,7 +252,7 @@ fn describe_forbidden_runs(search: &Exploration<'_>, failure: &Failure) -> Strin
 }
 
 /// A `JUnit` test case. A counterexample is a failure, and an incomplete search is an error.
-pub fn case(file: Option<&str>, search: &Exploration<'_>) -> Case {
+pub fn case(file: Option<&str>, search: &Exploration) -> Case {
     let result = match SearchVerdict::of(search) {
         SearchVerdict::Fail(failure) if failure_kind(&failure) == FailureKind::AlwaysRejected => {
             Found::Failure(NEVER_TAKES_EFFECT.to_owned())

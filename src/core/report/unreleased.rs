@@ -35,7 +35,7 @@ pub fn check_advice(checked: &[CheckResult], length: ReportLength) -> Option<Str
 }
 
 /// The text of `retryscope explore`.
-pub fn explore_text(file: Option<&str>, search: &Exploration<'_>, length: ReportLength) -> String {
+pub fn explore_text(file: Option<&str>, search: &Exploration, length: ReportLength) -> String {
     explore::text_of_length(file, search, length)
 }
 

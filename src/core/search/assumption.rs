@@ -36,7 +36,7 @@ use strum::{IntoStaticStr, VariantArray};
 use crate::model::SimDuration;
 use crate::model::contract::KeyRecording;
 use crate::model::effect::Effect;
-use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::model::text::capital;
 use crate::search::fix::is_duplicate_or_false_report;
 use crate::trace::split::Interruption;

@@ -6,7 +6,7 @@
 
 use super::duplicate::{self, DuplicateOrigin};
 use crate::model::fault::RequestDelivery;
-use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::model::{AgentId, Scenario, SimDuration};
 use crate::trace::{OutcomeKind, Trace};
 
@@ -143,8 +143,8 @@ fn ends_in(spec: &RunSpec, harm: OutcomeKind) -> bool {
 }
 
 fn without_leases(spec: &RunSpec) -> RunSpec {
-    spec.edited(|parts| {
-        for fault in &mut parts.base_scenario.fault.plan.calls {
+    spec.edited(|scenario| {
+        for fault in &mut scenario.fault.plan.calls {
             if let RequestDelivery::Leased { .. } = fault.request {
                 fault.request = RequestDelivery::default();
             }
@@ -156,8 +156,8 @@ fn without_leases(spec: &RunSpec) -> RunSpec {
 fn without_other_agents(spec: &RunSpec, agent: AgentId) -> RunSpec {
     let (_task, strategy, _start) = spec.settings().agent_settings(agent.index());
     // Inline the circumstances, so that an agent which they add is removed too.
-    spec.with_circumstances_inlined().edited(|parts| {
-        parts.base_scenario.others.clear();
-        parts.base_scenario.strategy = strategy.clone();
+    spec.with_circumstances_inlined().edited(|scenario| {
+        scenario.others.clear();
+        scenario.strategy = strategy.clone();
     })
 }

@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::spec::HasSpec as _;
 use crate::model::strategy::KeySource;
 use crate::model::{AgentId, SimDuration, Time};
 use crate::trace::steps::{self, StepKind};

@@ -30,8 +30,7 @@ use super::extra::ordinary::OrdinaryCoverage;
 use super::extra::priority::FailureRank;
 use super::extra::{crash, exhaustion, ordinary};
 use super::fix::is_duplicate_or_false_report;
-use crate::model::Scenario;
-use crate::model::spec::{HasSpec, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::sim::TooManyEvents;
 use crate::trace::{OutcomeKind, Trace, Verdict};
 
@@ -192,8 +191,6 @@ pub struct Failure {
     /// Its fault plan and outcome.
     pub counterexample: Counterexample,
     /// The run, including its crash or its second operation, ready to save or simulate.
-    pub scenario: Scenario,
-    /// The same run as a `RunSpec`, which can also hold a pinned key. `scenario` remains because it is released.
     spec: RunSpec,
     /// Whether the agent reports "completed" after one effect with the wrong arguments, such as another amount.
     effect_has_wrong_arguments: bool,
@@ -202,8 +199,8 @@ pub struct Failure {
 impl Failure {
     /// The failing run is `base` with the counterexample's faults.
     pub(super) fn new(trigger: Trigger, counterexample: Counterexample, base: &RunSpec) -> Self {
-        let spec = base.edited(|parts| parts.base_scenario = counterexample.scenario(&parts.base_scenario));
-        Self { trigger, scenario: spec.to_scenario(), counterexample, spec, effect_has_wrong_arguments: false }
+        let spec = base.edited(|scenario| *scenario = counterexample.scenario(scenario));
+        Self { trigger, counterexample, spec, effect_has_wrong_arguments: false }
     }
 
     pub(super) fn rank(&self) -> FailureRank {
@@ -211,8 +208,9 @@ impl Failure {
     }
 }
 
-impl HasSpec for Failure {
-    fn spec(&self) -> &RunSpec {
+impl Failure {
+    /// The input of the run.
+    pub const fn spec(&self) -> &RunSpec {
         &self.spec
     }
 }

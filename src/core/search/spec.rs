@@ -1,14 +1,10 @@
 //! The searches as methods of [`RunSpec`].
-//!
-//! The public functions of the search modules take only a `Scenario`, which cannot hold pinned or hashed keys, or
-//! circumstances.
 
 use std::sync::atomic::AtomicBool;
 
 use super::bounds::{Bounds, Forbid};
 use super::chances::Chances;
 use super::explore::Exploration;
-use super::map::Map;
 use super::odds::Odds;
 use super::safety::ExtraRuns;
 use super::sample::Sample;
@@ -18,12 +14,12 @@ use crate::sim::TooManyEvents;
 
 impl RunSpec {
     /// Prepares a search of every combination of faults within `bounds`, for an outcome in `forbid`.
-    pub fn exploration(&self, bounds: Bounds, forbid: Vec<Forbid>) -> Exploration<'_> {
-        Exploration::of_spec(self.clone(), self.participants(), bounds, forbid)
+    pub fn exploration(&self, bounds: Bounds, forbid: Vec<Forbid>) -> Exploration {
+        Exploration::of_spec(self.clone(), bounds, forbid)
     }
 
     /// Like [`Self::exploration`], but the network delivers no request twice.
-    pub fn exploration_without_copies(&self, bounds: Bounds, forbid: Vec<Forbid>) -> Exploration<'_> {
+    pub fn exploration_without_copies(&self, bounds: Bounds, forbid: Vec<Forbid>) -> Exploration {
         self.exploration(bounds, forbid).without_copies()
     }
 
@@ -52,13 +48,5 @@ impl RunSpec {
     /// Estimates the probability of each outcome from `runs` runs with random faults.
     pub fn sample(&self, chances: &Chances, runs: u64, seed: u32, stop: &AtomicBool) -> Sample {
         sample::sample_spec(self, chances, runs, seed, stop)
-    }
-
-    /// Simulates up to `cells` more cells of `map`, and returns whether any remain.
-    ///
-    /// Each cell of the [`Map`] runs this spec with one pair of values. The map must have been created from this spec's
-    /// `base_scenario()`.
-    pub fn advance_map(&self, map: &mut Map, cells: usize) -> bool {
-        map.advance_with_spec(self, cells)
     }
 }

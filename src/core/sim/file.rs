@@ -6,9 +6,7 @@ use crate::model::spec::RunSpec;
 use crate::trace::Trace;
 
 /// A scenario file that is ready to simulate.
-///
-/// It holds everything that a file can state. A [`Scenario`](crate::model::Scenario) cannot hold `whatIf`, or the keys
-/// `pinned` and `hashed`.
+
 ///
 /// ```
 /// use retryscope_core::sim::ScenarioFile;
@@ -33,8 +31,7 @@ impl ScenarioFile {
 
     /// Runs the file to its end, as `retryscope run` does, and returns every event in time order.
     ///
-    /// To repeat the run, call this again. Do not simulate [`Trace::scenario`], which lacks the record of a pinned key.
-    ///
+
     /// # Errors
     ///
     /// [`TooManyEvents`] if the run exceeds [`EVENTS_MAX`](super::EVENTS_MAX) events.

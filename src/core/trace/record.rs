@@ -83,7 +83,8 @@ impl Writer {
             // A reader derives the scenario's own arguments from the header, so they need no lines.
             self.args_written = saturating_u32(arguments(trace.scenario()).len());
             self.last_observed = trace.observed().cloned();
-            let scenario = trace.scenario().with_plain_keys();
+            // The circumstances have been applied, and the events show the keys, so a reader needs neither.
+            let scenario = trace.scenario().to_bare();
             let observed = self.last_observed.clone();
             write_line(&mut out, &Line::Run(Box::new(Header { version: VERSION, scenario, observed })));
         }
@@ -202,6 +203,12 @@ fn start_trace(first_line: Line) -> Result<Trace, Errors> {
     };
     if header.version != VERSION {
         return Err(error_at("run.version", format!("found {}, allowed: {VERSION}", header.version)));
+    }
+    if !header.scenario.is_bare() {
+        return Err(error_at(
+            "run.scenario",
+            "found whatIf or a pinned or hashed key, allowed: neither, in a recorded run",
+        ));
     }
     header.scenario.check().map_err(|errors| errors.under("run.scenario"))?;
 

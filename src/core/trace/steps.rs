@@ -9,7 +9,7 @@ use serde::Serialize;
 use strum::IntoStaticStr;
 
 use super::{ChargeId, Key, Response, Trace};
-use crate::model::spec::{HasSpec as _, PinOptions};
+use crate::model::spec::PinOptions;
 use crate::model::text::truncated_name;
 use crate::model::{AgentId, ArgsId, Text, Time};
 

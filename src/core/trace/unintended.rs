@@ -8,7 +8,6 @@ use std::collections::BTreeSet;
 
 use super::world::Charge;
 use super::{OutcomeKind, Trace};
-use crate::model::spec::HasSpec as _;
 use crate::model::wording::{drift_changes_operation, model_changes_operation};
 
 impl Trace {

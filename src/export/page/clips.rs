@@ -1,7 +1,7 @@
 //! The animation of each page of a lesson. Pages that differ only in their words share one [clip](crate::export::film).
 
 use retryscope_core::internal::lesson::hides_picture;
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::Staging;
 use retryscope_screen::internal::app::{App, Screen};
 use retryscope_screen::internal::explain::code::CodeView;

@@ -7,7 +7,6 @@
 //! Model: description: "March invoice", then description: "Invoice for March"
 //! ```
 
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self as harness_steps, StepKind};
 use retryscope_core::lesson::{Chat, Pane};
 use retryscope_core::model::Text;

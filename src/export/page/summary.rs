@@ -4,7 +4,7 @@
 //! run. To *record* a run is to draw its animation into the [film](crate::export::film).
 
 use retryscope_core::internal::names;
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::runs::grid::{Cell, Grid};
 use retryscope_screen::internal::should_state_common_report;

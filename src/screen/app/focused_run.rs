@@ -4,7 +4,7 @@
 //! the run under the cursor if it is opened from the summary.
 
 use retryscope_core::internal::challenge::Game;
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::what_if::RunChange;
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;

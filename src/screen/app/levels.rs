@@ -1,7 +1,5 @@
 //! Opens, grades and closes the levels of the game, which the code also calls challenges.
 
-use retryscope_core::internal::spec::HasSpec as _;
-
 use super::App;
 use super::place::{PlaceOrigin, PlaceView};
 use crate::screens::challenges::actions::{self as challenges, GradeAndRun};

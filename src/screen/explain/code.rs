@@ -15,7 +15,7 @@ mod service;
 
 use retryscope_core::internal::challenge::{Game, Trick};
 use retryscope_core::internal::names;
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::Listing;
 use retryscope_core::model::{Contract, Time};
 use retryscope_core::trace::{Snapshot, Trace};

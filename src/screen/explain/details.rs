@@ -5,7 +5,6 @@
 
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::details::{Topic, by_topic};
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::strategy::KeySource;
 use retryscope_core::model::text::truncated_name;
 use retryscope_core::model::{AgentId, Strategy, Time};

@@ -11,7 +11,7 @@
 
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::recipe::fix::{self, RunFix, StepRole};
-use retryscope_core::internal::spec::{HasSpec as _, PinOptions, RunSpec};
+use retryscope_core::internal::spec::{PinOptions, RunSpec};
 use retryscope_core::model::{Contract, Scenario, Strategy, Text};
 use retryscope_core::trace::OutcomeKind;
 use retryscope_core::trace::world::Charge;
@@ -150,5 +150,5 @@ fn with_standard_service(spec: &RunSpec) -> RunSpec {
     let standard = Contract { processing: recorded.processing, ledger: recorded.ledger.clone(), ..Contract::default() };
     // A contract that differs from the preset must not carry the preset's name.
     let name = if standard == Contract::default() { standard.name.clone() } else { Text::new("fixed") };
-    spec.edited(|parts| parts.base_scenario.contract = Contract { name, ..standard })
+    spec.edited(|scenario| scenario.contract = Contract { name, ..standard })
 }

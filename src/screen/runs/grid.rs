@@ -22,7 +22,7 @@ use std::sync::{Arc, OnceLock};
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::names;
 use retryscope_core::internal::recipe::fix::{self, RunFix};
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope_core::sim::Simulator;
 use retryscope_core::trace::{OutcomeKind, Report, Tally, Trace};
@@ -66,7 +66,7 @@ impl Default for Sets {
 #[derive(Clone, Debug)]
 pub struct Grid {
     // ── The parts of each cell's run ──
-    /// The settings that all cells share: the user's scenario, with the contract that is now selected.
+    /// The settings that all cells share: the user's scenario, with the selected contract and no circumstances.
     pub base: Scenario,
     /// The columns: first the presets, and then the user's strategies.
     pub strategies: Vec<Strategy>,
@@ -78,10 +78,8 @@ pub struct Grid {
 
     // ── What the user can select, so that a rebuilt grid offers the same. No cell reads these. ──
     pub sets: Sets,
-    /// The user's own scenario, `[as opened, as last edited]`. Selecting another contract does not change it.
-    pub own: [Scenario; 2],
-    /// The two scenarios of `own`, together with their keys and circumstances.
-    stored_user_specs: UserSpecs,
+    /// The user's own scenario. Selecting another contract does not change it.
+    user_specs: UserSpecs,
 
     // ── The selection ──
     /// The cell whose run the user has opened.
@@ -266,12 +264,10 @@ impl Grid {
     }
 }
 
-// Released methods that wrap the internal ones.
 impl Grid {
-    /// The settings of a cell's run. A `Scenario` cannot hold every key and circumstance, so simulating it can give a
-    /// different run. Use [`Self::run`] for the cell's trace.
+    /// The scenario of a cell's run, with its circumstances applied.
     pub fn scenario(&self, cell: Cell) -> Scenario {
-        Scenario::clone(self.spec(cell).settings())
+        self.spec(cell).settings().clone()
     }
 
     /// The outcomes of a hashed and of a pinned key, if a response is lost and the model rewords its retry.
@@ -281,8 +277,8 @@ impl Grid {
 
     fn simulate_reworded_retry(&self) -> Option<[(Tally, OutcomeKind); 2]> {
         let lost_response = self.spec_without_circumstances(self.chosen).with_fault(Fault::preset("lost-ack")?);
-        let reworded = lost_response.edited(|parts| {
-            parts.add_circumstance(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario));
+        let reworded = lost_response.edited(|scenario| {
+            scenario.add_circumstance(CircumstanceKind::Rewording.with_default_options(scenario));
         });
         let hashed = reworded.with_strategy(Strategy::hashed_key_preset());
         let pinned = reworded.with_strategy(Strategy::pinned_key_preset());

@@ -4,7 +4,6 @@
 //! the request again."
 
 use retryscope_core::internal::DisplayedArgument;
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::fault::{CallFault, MessageDelivery, RequestDelivery, ServiceOutcome};
 use retryscope_core::model::strategy::{KeySource, Reaction, Verify};
 use retryscope_core::model::text::capital;

@@ -15,7 +15,7 @@ use retryscope::trace::{OutcomeKind, Payload};
 use retryscope_core::internal::advise::{SpecAdvice, all_questions};
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::report::{ReportLength, advice_report};
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::internal::app::{App, Screen};
 use retryscope_screen::internal::keys::{Action, Direction};
 use retryscope_screen::internal::lesson::state::LessonState;
@@ -707,8 +707,8 @@ fn for_all_answers_the_recipe_pins_the_key_and_survives_a_rewording_and_a_restar
         let is_in_time = contract.retention.limit().is_none_or(|kept| lifetime <= kept);
         assert!(is_in_time && lifetime.is_zero() != may_resend_to(&contract), "{:?}", advice.results().scenario);
 
-        let restarted = recipe.with_fault(lost.clone()).edited(|parts| {
-            parts.add_circumstance(CircumstanceKind::Restart.with_default_options(&parts.base_scenario));
+        let restarted = recipe.with_fault(lost.clone()).edited(|scenario| {
+            scenario.add_circumstance(CircumstanceKind::Restart.with_default_options(scenario));
         });
         let run = restarted.simulate().expect("a short run");
         assert!(recipe.rewording().is_some() && run.ledger().len() == 1, "{:?}", advice.results().scenario);

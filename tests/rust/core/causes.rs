@@ -11,7 +11,7 @@ use retryscope::trace::{OutcomeKind, Payload, Trace};
 use retryscope_core::internal::assumption::{self, Assumptions};
 use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::report::{ReportLength, check_advice};
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
 use crate::support::{effort, run_on_file};

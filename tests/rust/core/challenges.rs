@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 
 use retryscope::challenge::{Grade, Kind};
 use retryscope::model::strategy::{Attempts, KeySource, OnExhausted, Reaction, Verify};
-use retryscope::model::{SimDuration, Task};
+use retryscope::model::{Scenario, SimDuration, Task};
 use retryscope::sim::alternatives::alternatives;
 use retryscope::trace::Trace;
 use retryscope_core::internal::challenge::{ChallengeSpec, Goal};
-use retryscope_core::internal::spec::{HasSpec as _, PinOptions, RunSpec, SpecParts};
+use retryscope_core::internal::spec::{PinOptions, RunSpec};
 use serde_json::{Value, json};
 
 use crate::support::text::assert_contains;
@@ -50,7 +50,7 @@ fn next_runs(challenge: &ChallengeSpec, run: &RunSpec) -> Vec<RunSpec> {
         .rules()
         .offered_circumstances
         .iter()
-        .map(|one| run.edited(|parts| parts.add_circumstance(one.clone())));
+        .map(|one| run.edited(|scenario| scenario.add_circumstance(one.clone())));
     faults.chain(circumstances).collect()
 }
 
@@ -100,7 +100,7 @@ pub(crate) fn best_solutions(challenge: &ChallengeSpec) -> Option<(u32, BTreeSet
 /// Every combination of the settings on a fix's screen, with its description.
 fn fixes(challenge: &ChallengeSpec) -> Vec<(String, RunSpec)> {
     let start = challenge.initial_run();
-    let pin = start.edited(SpecParts::pin_key);
+    let pin = start.edited(Scenario::pin_key);
     let mut keys = vec![
         ("no key".to_owned(), KeySource::None),
         ("new key".to_owned(), KeySource::PerAttempt),
@@ -120,7 +120,7 @@ fn fixes(challenge: &ChallengeSpec) -> Vec<(String, RunSpec)> {
                 let mut strategy = start.base_scenario().strategy.clone();
                 (strategy.key, strategy.verify) = (key.clone(), verify);
                 (strategy.max_attempts, strategy.on_exhausted) = (Attempts::new(attempts), report);
-                let fix = start.edited(|parts| parts.base_scenario.strategy = strategy);
+                let fix = start.edited(|scenario| scenario.strategy = strategy);
                 if fix.check().is_ok() {
                     fixes.push((format!("{words}, lookup {verify:?}, {attempts} attempts, {report:?}"), fix));
                 }
@@ -278,9 +278,9 @@ fn invalid_rules_are_rejected_with_their_position() {
 #[test]
 fn a_fix_that_fails_an_ordinary_event_solves_its_level_but_not_at_par() {
     let level = level("Fix a reworded retry");
-    let pinned = level.initial_run().edited(SpecParts::pin_key);
-    let with_lookup = pinned.edited(|parts| parts.base_scenario.strategy.verify = Verify::LookAlike);
-    let hopeful = pinned.edited(|parts| parts.base_scenario.strategy.on_server_error = Reaction::Completed);
+    let pinned = level.initial_run().edited(Scenario::pin_key);
+    let with_lookup = pinned.edited(|scenario| scenario.strategy.verify = Verify::LookAlike);
+    let hopeful = pinned.edited(|scenario| scenario.strategy.on_server_error = Reaction::Completed);
 
     let [pinned, with_lookup, hopeful] = [pinned, with_lookup, hopeful].map(|fix| level.judge_fix_or_claim(&fix));
 

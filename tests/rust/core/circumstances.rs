@@ -3,7 +3,7 @@
 
 use proptest::prelude::*;
 use retryscope::model::strategy::KeySource;
-use retryscope::model::{SimDuration, Strategy};
+use retryscope::model::{Scenario, SimDuration, Strategy};
 use retryscope::trace::{EventKind, Report, Trace};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::{judgement, steps};
@@ -192,11 +192,28 @@ fn the_recipe_keeps_an_argument_material_unless_only_its_words_change() {
 #[test]
 fn an_edit_of_the_scenario_never_drops_the_record() {
     let pinned = spec(&json!({ "strategy": { "key": "pinned" }, "fault": "lost-ack" }));
-    let edited = pinned.edited(|parts| parts.base_scenario.strategy.timeout = SimDuration::secs(10));
+    let edited = pinned.edited(|scenario| scenario.strategy.timeout = SimDuration::secs(10));
     assert!(edited.key_source().pin_options().is_some() && !steps::all(&edited.simulate().unwrap()).is_empty());
 
-    let keyless = pinned.edited(|parts| parts.base_scenario.strategy.set_key(KeySource::None));
+    let keyless = pinned.edited(|scenario| scenario.strategy.set_key(KeySource::None));
     assert!(keyless.is_bare_scenario() && keyless.simulate().unwrap().ledger().len() == 2);
+}
+
+#[test]
+fn a_scenario_keeps_its_key_and_its_circumstances() {
+    for what_if in
+        [json!(["agent-restarts", "model-rewords"]), json!(["no-responses", "person-decides", "second-worker"])]
+    {
+        let file = json!({ "strategy": "pinned-key", "fault": "lost-ack", "whatIf": what_if });
+        let expected = spec(&file).simulate().unwrap();
+
+        let read = Scenario::from_json(&file.to_string()).unwrap();
+        let saved_and_read = Scenario::from_json(&json!(read).to_string()).unwrap();
+
+        for scenario in [&read, &saved_and_read, expected.scenario()] {
+            assert_eq!(retryscope::sim::simulate(scenario).unwrap(), expected, "{what_if}");
+        }
+    }
 }
 
 #[test]

@@ -239,7 +239,7 @@ fn each_cell_of_a_map_is_the_run_that_it_opens() {
     let axis =
         |parameter, to: u64| Axis { parameter, values: (0_u64..12).map(|n| 1_000 + n * (to - 1_000) / 11).collect() };
     let mut map = Map::new(scenario, axis(x, 60_000), axis(y, 120_000));
-    while spec_of(&map.base).advance_map(&mut map, 7) {}
+    while map.advance(7) {}
     let mut kinds = std::collections::BTreeSet::new();
     for (column, row) in (0..12).flat_map(|row| (0..12).map(move |column| (column, row))) {
         let scenario = map.scenario(column, row);

@@ -5,7 +5,7 @@ use retryscope::search::safety::Failure;
 use retryscope::search::{Bounds, Forbid};
 use retryscope::trace::{Report, Trace};
 use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::steps;
 use serde_json::{Value, json};
 use strum::VariantNames as _;

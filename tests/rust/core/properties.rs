@@ -14,7 +14,7 @@ use retryscope::model::json::from_str;
 use retryscope::model::number::WholeNumber;
 use retryscope::model::strategy::{Attempts, Backoff, Jitter, KeySource, RetryOn, Survival, Transport, Verify};
 use retryscope::model::task::{Args, Name};
-use retryscope::model::{Fault, Participants, Scenario, SimDuration, Strategy, Text, Time};
+use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Text, Time};
 use retryscope::sim::alternatives::alternatives;
 use retryscope::sim::{EVENTS_MAX, Simulator, simulate};
 use retryscope::trace::story::sentence;
@@ -117,7 +117,8 @@ proptest! {
         // All ways of counting agree with the trace.
         let tally = trace.tally();
         prop_assert_eq!(spec_of(&scenario).outcome_with(&mut Simulator::default()).map(|(tally, _)| tally), Ok(tally));
-        let prepared = Participants::new(&scenario);
+        let spec = spec_of(&scenario);
+let prepared = spec.participants();
         let mut simulator = Simulator::default();
         prop_assert_eq!(simulator.count_under(&prepared, &FaultPlan::default(), 0).is_ok(), true);
         prop_assert_eq!(simulator.count_under(&prepared, &scenario.fault.plan, scenario.seed), Ok(tally));
@@ -126,7 +127,7 @@ proptest! {
         let of_tasks = end.ledger.iter().filter(|charge| charge.task.is_some()).count();
         prop_assert_eq!(of_tasks, tally.charges as usize);
         prop_assert_eq!(tally.by_task.iter().map(|n| u32::from(*n)).sum::<u32>(), tally.charges);
-        let participants = Participants::new(&scenario);
+        let participants = spec.participants();
         prop_assert_eq!(tally.kinds(&participants).collect::<Vec<_>>(), trace.kinds());
     }
 

@@ -172,7 +172,7 @@ fn each_agent_is_crashed_on_its_own() {
     let other = json!({"strategy": per_run(), "startsAt": "10s", "task": {"id": "other", "tool": "t", "args": {}}});
     let found = failure(&read(&with(file(&json!("pinned-intent-key")), "others", json!([other])))).expect("a failure");
     assert_eq!(found.describe(), "agent 2 crashes after the charge, and restarts with a new key");
-    let run = simulate(&read(&serde_json::to_value(&found.scenario).unwrap())).unwrap();
+    let run = simulate(&read(&serde_json::to_value(found.spec()).unwrap())).unwrap();
     assert_eq!(run.kinds(), [OutcomeKind::Right, OutcomeKind::QuietDuplicate]);
 }
 

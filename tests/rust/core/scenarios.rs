@@ -101,7 +101,7 @@ fn errors_give_the_path_the_value_and_the_allowed_values() {
     let strategies = or_object(&Strategy::names());
     let contracts = or_object(&Contract::names());
     let faults = format!("{} or {plans}", Fault::names().join(", "));
-    let fields = "name, task, strategy, fault, contract, network, horizon, seed, others, about, expect";
+    let fields = "name, task, strategy, fault, contract, network, horizon, seed, others, whatIf, about, expect";
     let mut wrong = Vec::new();
     let empty = "found an empty name, allowed: 1 to 200 characters";
     for (place, value, expected) in [

@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicBool;
 use retryscope::model::by_name::Preset;
 use retryscope::model::fault::{MessageDelivery, Outage, OutageResponse, RequestDelivery};
 use retryscope::model::strategy::{Attempts, Backoff};
-use retryscope::model::{Contract, Fault, FaultPlan, Participants, Scenario, SimDuration, Strategy, Time, json};
+use retryscope::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, Time, json};
 use retryscope::search::bounds::OUTAGES;
 use retryscope::search::explore::{Counts, Exploration, Findings, every_plan};
 use retryscope::search::fix::{NEVER, SweepResult};
@@ -126,7 +126,8 @@ fn searched(scenario: &Scenario, bounds: &Bounds) -> BTreeMap<Vec<String>, Outco
         let entries: Vec<serde_json::Value> = serde_json::from_str(&serde_json::to_string(plan).unwrap()).unwrap();
         let mut entries: Vec<String> = entries.iter().map(ToString::to_string).collect();
         entries.sort();
-        let participants = Participants::new(scenario);
+        let spec = spec_of(scenario);
+        let participants = spec.participants();
         let twice = found.insert(entries, tally.worst(&participants));
         assert_eq!(twice, None, "{}: a plan was come by twice: {}", scenario.strategy.name, plan.describe());
     });
@@ -278,7 +279,8 @@ fn searched_outages_cover_every_millisecond() {
     let others = ["naive-retry", "verify-then-retry", "pinned-intent-key", "guard"].map(small);
     for scenario in effort::sampled(others.into_iter().chain([waits]), 5) {
         let strategy = &scenario.strategy.name;
-        let prepared = Participants::new(&scenario);
+        let spec = spec_of(&scenario);
+        let prepared = spec.participants();
         let mut simulator = Simulator::default();
         let mut run = |plan: &FaultPlan| {
             let mut events = Vec::new();
@@ -324,7 +326,8 @@ fn searched_outages_cover_every_millisecond() {
             }
             let bounds =
                 Bounds { calls: 4, faults: 2, kinds: kinds.clone(), outages: OUTAGES.to_vec(), ..Bounds::default() };
-            let participants = Participants::new(&scenario);
+            let spec = spec_of(&scenario);
+            let participants = spec.participants();
             let mut found = BTreeSet::new();
             let mut plans = BTreeSet::new();
             every_plan(&scenario, &bounds, |plan, tally, events| {
@@ -454,7 +457,8 @@ fn sweep_ranges_match_brute_force() {
 
 /// The arrival ranges of the first request, from the sweep and from brute force.
 fn stretches(scenario: &Scenario, plan: &FaultPlan, until: u64) -> [Vec<TimeRange>; 2] {
-    let prepared = Participants::new(scenario);
+    let spec = spec_of(scenario);
+    let prepared = spec.participants();
     let mut simulator = Simulator::default();
     let mut under = plan.clone();
     let mut run = |ms: u64, events: &mut Vec<Event>| {
@@ -697,8 +701,9 @@ fn searched_jitter_covers_every_millisecond() {
         let mut scenario = Scenario { contract: json::from_str(short_lived).unwrap(), ..small(strategy) };
         scenario.strategy.backoff =
             json::from_str(&format!(r#"{{"first": "{LONGEST}ms", "jitter": "full"}}"#)).unwrap();
-        let prepared = Participants::new(&scenario);
-        let participants = Participants::new(&scenario);
+        let spec = spec_of(&scenario);
+        let prepared = spec.participants();
+        let participants = spec.participants();
         let mut simulator = Simulator::default();
         let searches = [
             vec![FaultKind::ResponseLost, FaultKind::ErrorBefore, FaultKind::ReadError],

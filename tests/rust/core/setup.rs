@@ -4,7 +4,7 @@ use retryscope::search::safety::{ExtraRuns, Trigger};
 use retryscope::search::{Bounds, Forbid};
 use retryscope::trace::OutcomeKind;
 use retryscope_core::internal::coverage;
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
 use crate::support::run_on_file;

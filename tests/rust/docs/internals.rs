@@ -4,7 +4,7 @@ use std::fs;
 
 use retryscope::model::contract::Keys;
 use retryscope::sim::TooManyEvents;
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 
 use super::{all_pages, read};
 use crate::support;
@@ -102,7 +102,7 @@ fn the_example_of_the_architecture_varies_a_run() -> Result<(), TooManyEvents> {
     let page = read("docs/internals/architecture.md");
     let (_, example) = page.split_once("```rust\n").expect("an example");
 
-    let changed = trace.spec().edited(|parts| parts.base_scenario.contract.keys = Keys::Ignored);
+    let changed = trace.spec().edited(|scenario| scenario.contract.keys = Keys::Ignored);
     let other_trace = changed.simulate()?;
 
     assert_eq!(trace.ledger().len(), 1);

@@ -4,7 +4,6 @@ use retryscope::advise::default_scenario;
 use retryscope::lesson;
 use retryscope::model::Contract;
 use retryscope_core::internal::recipe;
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_screen::internal::app::{App, Screen};
 use retryscope_screen::internal::lesson::state::LessonState;
 use retryscope_screen::internal::theme::Appearance;

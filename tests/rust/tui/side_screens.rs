@@ -7,7 +7,7 @@ mod page_keys;
 use std::collections::BTreeMap;
 
 use retryscope::trace::{EventKind, Payload, Refusal, Response, Trace};
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::internal::what_if::WhatIfQuestion;
 use retryscope_screen::internal::app::{App, Screen};

@@ -7,7 +7,7 @@ use std::process::Output;
 
 use retryscope::lesson::Talk;
 use retryscope::model::Scenario;
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::lesson::state::LessonState;
 use retryscope_screen::internal::screens::reply::SaveRequest;

@@ -115,7 +115,7 @@ pub(in crate::advise) fn unlisted_restarts(run: &RunSpec) -> Vec<String> {
 /// A client that sends once uses its other attempts only if a request certainly had no effect. It counts as making one
 /// attempt, because a reader would take "3 attempts" as permission to resend after a timeout.
 pub(in crate::advise) fn described_scenario(run: &RunSpec) -> Scenario {
-    let mut scenario = run.with_circumstances_inlined().base_scenario().with_plain_keys();
+    let mut scenario = run.with_circumstances_inlined().base_scenario().to_bare();
     if sends_once(run) {
         scenario.strategy.max_attempts = Attempts::new(1);
     }
@@ -146,7 +146,7 @@ pub fn spec_with_answers(run: &RunSpec, answers: &[&Answer]) -> Result<RunSpec, 
     let Some(retention) = retention else { return Ok(changed) };
 
     let mark = if retention.is_guess { vendor::mark_retention_as_guessed } else { vendor::mark_retention_as_stated };
-    Ok(changed.edited(|parts| mark(&mut parts.base_scenario.contract)))
+    Ok(changed.edited(|scenario| mark(&mut scenario.contract)))
 }
 
 /// Like [`spec_with_answers`], without recording whether the retention is a guess.
@@ -201,8 +201,7 @@ fn remove_previous_key_settings(document: &mut Value, new_key: &str) {
 /// source, by which the advice recognises the vendor.
 fn with_updated_names(changed: &RunSpec, original: &RunSpec) -> RunSpec {
     let is_hashed = *changed.key_source() == KeySource::Hashed;
-    changed.edited(|parts| {
-        let scenario = &mut parts.base_scenario;
+    changed.edited(|scenario| {
         // A hashed key must not get the name of the preset `pinned-intent-key`.
         scenario.strategy.name = if is_hashed {
             Text::new(CUSTOM_CLIENT_NAME)
@@ -218,8 +217,7 @@ fn with_updated_names(changed: &RunSpec, original: &RunSpec) -> RunSpec {
 /// Whether two runs are equal apart from names.
 pub fn is_same_spec(one: &RunSpec, other: &RunSpec) -> bool {
     let unnamed = |run: &RunSpec| {
-        run.edited(|parts| {
-            let scenario = &mut parts.base_scenario;
+        run.edited(|scenario| {
             scenario.name = Text::default();
             scenario.strategy.name = Text::default();
             scenario.contract.name = Text::default();

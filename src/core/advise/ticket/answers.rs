@@ -13,7 +13,7 @@ use crate::advise::spec::SpecAdvice;
 use crate::advise::{Question, is_same_service};
 use crate::model::contract::{InProgress, Keys, ReadPath, Repeat};
 use crate::model::number::counted;
-use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::model::strategy::OnExhausted;
 use crate::model::{Contract, SimDuration, Strategy};
 use crate::recipe::vendor::{self, Vendor};

@@ -3,7 +3,7 @@
 use super::{TicketVerdict, without_repeats};
 use crate::advise::spec::{SpecAdvice, lost_response};
 use crate::advise::text::why_it_never_completes;
-use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::model::strategy::KeySource;
 use crate::search::assumption::AssumptionKind;
 use crate::search::safety::assumed::{FailedAssumption, describe_harm};

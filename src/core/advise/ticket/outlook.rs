@@ -5,7 +5,7 @@ use crate::advise::limits::search_bounds;
 use crate::advise::spec::SpecAdvice;
 use crate::advise::text::why_it_never_completes;
 use crate::model::number::thousands;
-use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::recipe::fix::service::ServiceChange;
 use crate::recipe::fix::{Changes, resends_key};
 use crate::search::assumption::{self, Assumption, AssumptionKind};

@@ -234,11 +234,11 @@ fn check_offer(
     let offered = in_scenario.cloned().unwrap_or(entry);
 
     // The player may combine circumstances, so they must be valid together.
-    let combined = spec.edited(|parts| {
+    let combined = spec.edited(|scenario| {
         for circumstance in earlier {
-            parts.add_circumstance(circumstance.clone());
+            scenario.add_circumstance(circumstance.clone());
         }
-        parts.add_circumstance(offered.clone());
+        scenario.add_circumstance(offered.clone());
     });
     match combined.check() {
         Ok(()) => Ok(offered),

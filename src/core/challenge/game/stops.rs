@@ -18,7 +18,6 @@ use super::{Game, StopReason};
 use crate::challenge::Kind;
 use crate::challenge::rules::Goal;
 use crate::model::Time;
-use crate::model::spec::HasSpec as _;
 use crate::sim::TooManyEvents;
 use crate::trace::event::any_event;
 use crate::trace::steps::{self, HarnessStep, StepKind};

@@ -55,7 +55,7 @@ struct RatedFix {
 impl ChallengeSpec {
     pub(super) fn judge_fix(&self, submitted: &RunSpec) -> GradedSubmission {
         // Keep only the circumstances that apply to every run. The search adds the optional ones as moves.
-        let spec = &submitted.edited(|parts| parts.circumstances = self.initial_run().circumstances().to_vec());
+        let spec = &submitted.edited(|scenario| scenario.circumstances = self.initial_run().circumstances().to_vec());
         if !self.keeps_crash_of_challenge(spec) {
             return Grade::unsolved("The crash is part of the challenge. Restore its timing.".to_owned()).into();
         }

@@ -99,11 +99,11 @@ const fn lost() -> Survival {
 impl WhatIfEntry {
     /// The shortest entry that [`Self::resolve`] turns into this circumstance.
     pub(in crate::model) fn shortest_for(circumstance: &Circumstance, base: &Scenario) -> Self {
-        let name = Self::Name(circumstance.kind());
         let has_default_options = circumstance.kind().with_default_options(base) == *circumstance;
-        if has_default_options {
-            return name;
-        }
+        if has_default_options { Self::Name(circumstance.kind()) } else { Self::with_all_options(circumstance) }
+    }
+
+    fn with_all_options(circumstance: &Circumstance) -> Self {
         Self::Detailed(match circumstance.clone() {
             Circumstance::Restart { crash: Crash { at, resume_after, key, progress }, all_agents } => {
                 Detailed::AgentRestarts { at, resume_after, key, progress, all_agents }
@@ -120,7 +120,7 @@ impl WhatIfEntry {
             | Circumstance::IgnoredKeys
             | Circumstance::ErrorAfterEffect
             | Circumstance::Rejected
-            | Circumstance::NoResponses => return name,
+            | Circumstance::NoResponses => return Self::Name(circumstance.kind()),
         })
     }
 
@@ -148,6 +148,12 @@ impl WhatIfEntry {
             Detailed::TurnRepeats { at } => Circumstance::TurnRepeats(at),
             Detailed::PersonDecides { after } => Circumstance::PersonDecides(after),
         }
+    }
+}
+
+impl Serialize for Circumstance {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        WhatIfEntry::with_all_options(self).serialize(serializer)
     }
 }
 

@@ -12,16 +12,37 @@ use crate::model::strategy::{Attempts, OnExhausted};
 use crate::model::{Scenario, SimDuration, Strategy, Task};
 
 /// A circumstance needs another agent, but the scenario already has the maximum number.
-pub(in crate::model) struct TooManyAgents;
+struct TooManyAgents;
+
+impl Scenario {
+    /// A copy with the circumstances written into its fields, and the circumstances that are left out because they
+    /// would add an agent beyond [`Scenario::AGENTS_MAX`].
+    ///
+    /// The copy keeps only the circumstances that its fields do not fully express, so it gives the same run. Some of
+    /// them have also set a field, as `model-rewords` sets the first call's words. Applying them again changes nothing.
+    pub(in crate::model) fn apply_circumstances(&self) -> (Self, Vec<&Circumstance>) {
+        let mut in_order: Vec<&Circumstance> = self.circumstances.iter().collect();
+        in_order.sort_by_key(|circumstance| circumstance.kind());
+
+        let mut settings = self.clone();
+        let mut left_out = Vec::new();
+        for circumstance in in_order {
+            if let Err(TooManyAgents) = circumstance.apply_settings(&mut settings, self) {
+                left_out.push(circumstance);
+            }
+        }
+
+        let mut remaining = std::mem::take(&mut settings.circumstances);
+        remaining
+            .retain(|circumstance| circumstance.needs_simulator_rule(&settings) || left_out.contains(&circumstance));
+        (Self { circumstances: remaining, ..settings }, left_out)
+    }
+}
 
 impl Circumstance {
     /// Applies this circumstance to `scenario`, which other circumstances may have changed already.
     /// `scenario_in_file` has no circumstance applied, so a restart can see which strategies the user wrote.
-    pub(in crate::model) fn apply_settings(
-        &self,
-        scenario: &mut Scenario,
-        scenario_in_file: &Scenario,
-    ) -> Result<(), TooManyAgents> {
+    fn apply_settings(&self, scenario: &mut Scenario, scenario_in_file: &Scenario) -> Result<(), TooManyAgents> {
         match *self {
             Self::LongerTimeout(timeout) => {
                 scenario.strategies_mut().for_each(|strategy| wait_longer(strategy, timeout));
@@ -49,7 +70,7 @@ impl Circumstance {
     }
 
     /// Whether the simulator must apply this circumstance. `settings` is the scenario with all circumstances applied.
-    pub(in crate::model) fn needs_simulator_rule(&self, settings: &Scenario) -> bool {
+    fn needs_simulator_rule(&self, settings: &Scenario) -> bool {
         match self {
             Self::Rewording(_)
             | Self::TurnRepeats(_)

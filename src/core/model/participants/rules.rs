@@ -8,7 +8,6 @@
 
 use super::{AgentId, AgentSpec, ArgsId, IdTable, TaskId};
 use crate::model::circumstance::{Circumstance, Rewording};
-use crate::model::spec::SpecParts;
 use crate::model::strategy::{Crash, KeySource};
 use crate::model::task::Args;
 use crate::model::{Scenario, SimDuration, Time};
@@ -39,17 +38,17 @@ pub(crate) struct AgentRules<'a> {
 }
 
 impl<'a> RunRules<'a> {
-    /// Collects the rules from the keys and circumstances in `spec_parts`.
+    /// Collects the rules from the keys and circumstances in `settings`.
     ///
     /// `id_table` numbers the run's agents, tasks and arguments. If the model rewords its retry, the reworded arguments
     /// are added to that table.
-    pub(super) fn new(spec_parts: &'a SpecParts, settings: &'a Scenario, id_table: &mut IdTable<'_>) -> Self {
+    pub(super) fn new(settings: &'a Scenario, id_table: &mut IdTable<'_>) -> Self {
         // The clone lets `AgentRules::new` borrow `id_table` mutably.
         let agent_specs = id_table.agents.clone();
         let agents: Vec<AgentRules<'a>> = agent_specs
             .iter()
             .enumerate()
-            .map(|(agent_index, agent)| AgentRules::new(spec_parts, settings, agent_index, agent, id_table))
+            .map(|(agent_index, agent)| AgentRules::new(settings, agent_index, agent, id_table))
             .collect();
 
         let mut rules = Self {
@@ -61,7 +60,7 @@ impl<'a> RunRules<'a> {
             turn_repeats_at: None,
             person_wait_time: None,
         };
-        for circumstance in &spec_parts.circumstances {
+        for circumstance in &settings.circumstances {
             rules.add(circumstance);
         }
         rules
@@ -110,15 +109,9 @@ impl<'a> RunRules<'a> {
 }
 
 impl<'a> AgentRules<'a> {
-    fn new(
-        spec_parts: &'a SpecParts,
-        settings: &'a Scenario,
-        agent_index: usize,
-        agent: &AgentSpec<'_>,
-        id_table: &mut IdTable<'_>,
-    ) -> Self {
-        let key_source = &settings.agent_settings(agent_index).1.key;
-        let additional_restart = spec_parts
+    fn new(settings: &'a Scenario, agent_index: usize, agent: &AgentSpec<'_>, id_table: &mut IdTable<'_>) -> Self {
+        let (_task, strategy, _starts_at) = settings.agent_settings(agent_index);
+        let additional_restart = settings
             .circumstances
             .iter()
             .find_map(|circumstance| circumstance.additional_restart_of(agent_index, settings));
@@ -126,8 +119,12 @@ impl<'a> AgentRules<'a> {
         // An agent rewords only if its strategy defines the key of a reworded retry. A custom strategy with only
         // `"key": "per-intent"` does not. `RunSpec::check` rejects that, but this spec may not have been checked.
         let defines_key_of_reworded_retry = agent.strategy.is_key_known_after_rewording();
-        let rewording = if defines_key_of_reworded_retry { spec_parts.rewording() } else { None };
-        Self { key_source, additional_restart, attempt_args: AttemptArgs::new(agent, rewording, id_table) }
+        let rewording = if defines_key_of_reworded_retry { settings.rewording() } else { None };
+        Self {
+            key_source: &strategy.key,
+            additional_restart,
+            attempt_args: AttemptArgs::new(agent, rewording, id_table),
+        }
     }
 
     /// The arguments that the model writes for an attempt, counted from 1. `is_repeat` says whether any agent

@@ -12,8 +12,8 @@ use crate::model::strategy::{KeySource, Reaction, Strategy, Verify};
 use crate::model::task::Args;
 
 impl Scenario {
-    /// Rejects contradictory settings and exceeded limits.
-    pub fn check(&self) -> Result<(), Errors> {
+    /// The part of [`Scenario::check`] that ignores the circumstances.
+    pub(in crate::model) fn check_fields(&self) -> Result<(), Errors> {
         let mut errors = Vec::new();
         let mut refuse = |path: &str, message: String| errors.push(Error::at_path(path, message));
 

@@ -1,9 +1,7 @@
-//! Converts between a [`RunSpec`] and the older type [`Scenario`].
+//! Approximates a run by a [bare](Scenario::is_bare) scenario, which can only imitate circumstances and pinned or hashed
+//! keys:
 //!
-//! A scenario file can list circumstances, and can ask for a pinned or hashed key. `RunSpec` holds all of that. The
-//! type `Scenario` has no fields for these features, and can only imitate them:
-//!
-//! | In a `RunSpec` | In a `Scenario` |
+//! | In the run | In the bare scenario |
 //! |---|---|
 //! | The agent restarts | The strategy has a `crash`. |
 //! | The model rewords its retry | The strategy has a `drift`, which changes arguments on a later attempt. |
@@ -28,38 +26,40 @@ use crate::model::{Fault, Scenario, Strategy, Text};
 /// The number of the attempt that is the first retry.
 const FIRST_RETRY: u32 = 2;
 
-/// The rewording and the restart in a scenario's strategy, as circumstances that can be applied to other strategies.
-pub fn crash_and_rewording_of_strategy(scenario: &Scenario) -> Vec<Circumstance> {
-    let rewording = rewording_in(scenario).map(Circumstance::Rewording);
-    let restart = scenario.strategy.crash.clone().map(|crash| Circumstance::Restart { crash, all_agents: true });
-    rewording.into_iter().chain(restart).collect()
-}
+impl Scenario {
+    /// The rewording and the restart in a scenario's strategy, as circumstances that can be applied to other strategies.
+    pub fn crash_and_rewording_of_strategy(&self) -> Vec<Circumstance> {
+        let rewording = self.rewording_of_strategy().map(Circumstance::Rewording);
+        let restart = self.strategy.crash.clone().map(|crash| Circumstance::Restart { crash, all_agents: true });
+        rewording.into_iter().chain(restart).collect()
+    }
 
-/// Reads the strategy's `drift` as a rewording. Returns `None` unless the drift starts with the first retry and changes
-/// only prose. For example, a new amount or a new timestamp is not a rewording.
-pub fn rewording_in(scenario: &Scenario) -> Option<Rewording> {
-    let drift = scenario.strategy.drift.as_ref()?;
-    let is_rewording = drift.from_attempt.get() == FIRST_RETRY && changes_only_prose(drift);
-    is_rewording.then(|| Rewording::with_retry_args(&scenario.task, drift.args.clone()))
-}
-
-/// Whether a drift says the same in other words.
-pub fn changes_only_prose(drift: &Drift) -> bool {
-    let is_prose = |(name, value): (&String, &Value)| {
-        let Some(text) = value.as_str() else { return false };
-        // The argument's name usually shows that it holds prose, as `description` does.
-        if is_free_text(name, text) {
-            return true;
-        }
-        // A file with a hashed key was probably written to show a rewording. In such a file, any text of several words
-        // counts as prose, such as `"item": "two chairs"`. The exception is a customer's name, such as "Acme Ltd".
-        let has_hashed_key = drift.key_follows;
-        has_hashed_key && text.contains(' ') && name != "customer"
-    };
-    !drift.args.is_empty() && drift.args.iter().all(is_prose)
+    /// Reads the strategy's `drift` as a rewording. Returns `None` unless the drift starts with the first retry and changes
+    /// only prose. For example, a new amount or a new timestamp is not a rewording.
+    pub fn rewording_of_strategy(&self) -> Option<Rewording> {
+        let drift = self.strategy.drift.as_ref()?;
+        let is_rewording = drift.from_attempt.get() == FIRST_RETRY && drift.changes_only_prose();
+        is_rewording.then(|| Rewording::with_retry_args(&self.task, drift.args.clone()))
+    }
 }
 
 impl Drift {
+    /// Whether the drift says the same in other words.
+    pub fn changes_only_prose(&self) -> bool {
+        let is_prose = |(name, value): (&String, &Value)| {
+            let Some(text) = value.as_str() else { return false };
+            // The argument's name usually shows that it holds prose, as `description` does.
+            if is_free_text(name, text) {
+                return true;
+            }
+            // A file with a hashed key was probably written to show a rewording. In such a file, any text of several words
+            // counts as prose, such as `"item": "two chairs"`. The exception is a customer's name, such as "Acme Ltd".
+            let has_hashed_key = self.key_follows;
+            has_hashed_key && text.contains(' ') && name != "customer"
+        };
+        !self.args.is_empty() && self.args.iter().all(is_prose)
+    }
+
     /// A drift that changes neither the arguments nor the key. Callers fill in the fields that they need.
     pub(crate) fn unchanged() -> Self {
         Self { from_attempt: WholeNumber::new(FIRST_RETRY), args: serde_json::Map::new(), key_follows: false }
@@ -71,7 +71,7 @@ impl RunSpec {
     /// field that cannot hold a spec.
     pub fn to_scenario(&self) -> Scenario {
         // The settings already include each circumstance that only sets a field, such as a restart.
-        let mut scenario = Scenario::clone(self.settings());
+        let mut scenario = Scenario { circumstances: Vec::new(), ..self.settings().clone() };
         scenario.strategies_mut().for_each(|strategy| imitate_hash_and_rewording(strategy, self.rewording()));
 
         // A harness that does not trust the service to keep keys sends its call only once. After a timeout, it reports

@@ -1,27 +1,14 @@
-//! Reads a scenario file into a [`RunSpec`], and writes one. A file is a [`Scenario`] plus a `whatIf` list, and pinned
-//! or hashed keys:
+//! Reads and writes scenario files.
 //!
-//! ```json
-//! { "strategy": { "key": "pinned", "material": ["amountCents"] }, "fault": "lost-ack", "whatIf": ["agent-restarts"] }
-//! ```
-//!
-//! [`SpecFile::resolve`] collects the spec's [`SpecParts`] in three steps:
-//!
-//! 1. The [base scenario](crate::model#terms), which is all that a `Scenario` can hold: here, the fault and the retry
-//!    settings.
-//! 2. The circumstances in `whatIf`: here, the restart.
-//! 3. Each agent's exact key: here, `pinned`, which the base scenario can only hold as `per-intent`.
-//!
-//! The structs here repeat the fields of [`Scenario`] and [`Agent`]. With `#[serde(flatten)]`, errors would lose their
-//! positions and their suggestions.
-//!
-//! Writing starts from the JSON of the base scenario, and adds the other two.
+//! Two parts of a file depend on the rest of it, and are resolved after parsing: the default options of a circumstance,
+//! and the material arguments of the preset `pinned-key`. So [`SpecFile`] repeats the fields of [`Scenario`].
 
-use serde::{Deserialize, Serialize, Serializer};
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Value, json};
 use strum::VariantArray;
 
-use super::{PinOptions, RunSpec, SpecParts};
+use super::{PinOptions, RunSpec};
 use crate::model::by_name::{self, present};
 use crate::model::circumstance::{CircumstanceKind, WhatIfEntry};
 use crate::model::json::{self, Error, Errors};
@@ -32,6 +19,21 @@ use crate::model::{Contract, Fault, Scenario, SimDuration, Strategy, Task, Text}
 /// How many entries of `whatIf` are resolved: one more than there are kinds of circumstance. A list that long must
 /// repeat a kind, so validation fails even if the remaining entries are ignored.
 const WHAT_IF_ENTRIES_MAX: usize = CircumstanceKind::VARIANTS.len() + 1;
+
+impl Scenario {
+    /// Parses a scenario file and [validates](Scenario::check) it.
+    pub fn from_json(text: &str) -> Result<Self, Errors> {
+        Ok(RunSpec::from_json(text)?.base_scenario().clone())
+    }
+}
+
+impl<'de> Deserialize<'de> for Scenario {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let file: SpecFile = SpecFile::deserialize(deserializer)?;
+        file.check_pin_options().map_err(D::Error::custom)?;
+        Ok(file.to_scenario(&Task::default()))
+    }
+}
 
 impl RunSpec {
     /// Parses a scenario file and [validates](RunSpec::check) it.
@@ -44,23 +46,23 @@ impl RunSpec {
 
     /// The spec as JSON with presets expanded, so that their fields can be edited.
     pub fn to_expanded_json(&self) -> Value {
-        self.add_what_if(self.base_scenario().to_expanded_json())
+        self.shorten_what_if(self.base_scenario().to_expanded_json())
     }
 
     /// Like [`Serialize`], but also writes `pinned-key` and `hashed-key` as names, instead of spelling them out.
     pub fn to_json_with_names(&self) -> Value {
         let mut document = json!(self);
-        let Some(parts) = self.parts() else { return document };
-        let pinned_key = KeySource::Pinned(PinOptions::recommended_for(parts));
+        let scenario = self.base_scenario();
+        let pinned_key = KeySource::Pinned(PinOptions::recommended_for(scenario));
         let presets = [
             Strategy { key: pinned_key, ..Strategy::pinned_key_preset().clone() },
             Strategy::hashed_key_preset().clone(),
         ];
         let name_of = |strategy| presets.iter().find(|preset| *preset == strategy).map(|preset| json!(preset.name));
-        if let Some(name) = name_of(&parts.base_scenario.strategy) {
+        if let Some(name) = name_of(&scenario.strategy) {
             document["strategy"] = name;
         }
-        for (index, other) in parts.base_scenario.others.iter().enumerate() {
+        for (index, other) in scenario.others.iter().enumerate() {
             if let Some(name) = other.strategy.as_ref().and_then(name_of) {
                 document["others"][index]["strategy"] = name;
             }
@@ -68,15 +70,12 @@ impl RunSpec {
         document
     }
 
-    fn add_what_if(&self, mut document: Value) -> Value {
-        let Some(parts) = self.parts() else { return document };
-
-        if !parts.circumstances.is_empty() {
-            // A circumstance with default options is written as only its name, such as "agent-restarts".
-            let entries = parts
-                .circumstances
-                .iter()
-                .map(|circumstance| WhatIfEntry::shortest_for(circumstance, &parts.base_scenario));
+    /// Writes each circumstance with default options as only its name, such as "agent-restarts".
+    fn shorten_what_if(&self, mut document: Value) -> Value {
+        let scenario = self.base_scenario();
+        if !scenario.circumstances.is_empty() {
+            let entries =
+                scenario.circumstances.iter().map(|circumstance| WhatIfEntry::shortest_for(circumstance, scenario));
             document["whatIf"] = json!(entries.collect::<Vec<_>>());
         }
         document
@@ -143,33 +142,35 @@ impl SpecFile {
     /// Builds the spec, with `default_task` if the file has no task. Returns it even if it is invalid, together with
     /// the result of its validation.
     pub(crate) fn resolve(&self, default_task: &Task) -> (RunSpec, Result<(), Errors>) {
-        let mut parts = SpecParts::from_scenario(self.base_scenario(default_task));
+        let spec = RunSpec::from_scenario(self.to_scenario(default_task));
+        let checked = self.check_pin_options().and_then(|()| spec.check());
+        (spec, checked)
+    }
+
+    fn to_scenario(&self, default_task: &Task) -> Scenario {
+        let mut scenario = self.without_circumstances(default_task);
 
         // A file with too many agents or entries is refused anyway, and resolving all of it could take long.
         let agent_count = 1 + self.others.len();
         if agent_count <= Scenario::AGENTS_MAX {
             let entries = self.what_if.iter().take(WHAT_IF_ENTRIES_MAX);
-            parts.circumstances = entries.map(|entry| entry.resolve(&parts.base_scenario)).collect();
+            scenario.circumstances = entries.map(|entry| entry.resolve(&scenario)).collect();
         }
 
         // The keys come last, because a preset's pinned key depends on the circumstances. If `model-rewords` gives a
         // retry another `description`, that argument is left out of `material`, the arguments that must not change.
-        let pin = PinOptions::recommended_for(&parts);
+        let pin = PinOptions::recommended_for(&scenario);
         let others = self.others.iter().filter_map(|other| other.strategy.as_ref());
-        for (strategy, parsed) in
-            parts.base_scenario.strategies_mut().zip(std::iter::once(&self.strategy).chain(others))
-        {
+        for (strategy, parsed) in scenario.strategies_mut().zip(std::iter::once(&self.strategy).chain(others)) {
             if parsed.is_preset && strategy.key.pin_options().is_some() {
                 strategy.key = KeySource::Pinned(pin.clone());
             }
         }
 
-        let spec = RunSpec::of_parts(parts);
-        let checked = self.check_pin_options().and_then(|()| spec.check());
-        (spec, checked)
+        scenario
     }
 
-    fn base_scenario(&self, default_task: &Task) -> Scenario {
+    fn without_circumstances(&self, default_task: &Task) -> Scenario {
         let Self { name, task, strategy, fault, contract, network, horizon, seed, others, what_if: _, about, expect } =
             self.clone();
         let others = others.into_iter().map(|other| Agent {
@@ -187,6 +188,7 @@ impl SpecFile {
             horizon,
             seed,
             others: others.collect(),
+            circumstances: Vec::new(),
             about,
             expect,
         }
@@ -208,10 +210,11 @@ impl SpecFile {
 impl Serialize for RunSpec {
     /// Writes a scenario file that gives exactly this run.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if self.parts().is_none() {
+        // Saved workshops hash these bytes. Only a bare scenario has its fields in order, instead of sorted by name.
+        if self.is_bare_scenario() {
             return self.base_scenario().serialize(serializer);
         }
-        self.add_what_if(json!(self.base_scenario())).serialize(serializer)
+        self.shorten_what_if(json!(self.base_scenario())).serialize(serializer)
     }
 }
 

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use super::{RunSpec, SpecParts};
-use crate::model::SimDuration;
+use super::RunSpec;
 use crate::model::strategy::KeySource;
 use crate::model::task::Args;
 use crate::model::wording::{self, Wordings};
+use crate::model::{Scenario, SimDuration};
 
 /// The options of a pinned key. The library `once` has the same options, but no default lifetime.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,14 +31,14 @@ impl PinOptions {
     /// other argument that a retry only rewords.
     ///
     /// For example, of `customer`, `amountCents` and `description: "March invoice"`, the first two are material.
-    pub fn recommended_for(parts: &SpecParts) -> Self {
-        let task = &parts.base_scenario.task;
+    pub fn recommended_for(scenario: &Scenario) -> Self {
+        let task = &scenario.task;
         let free_text_name = Wordings::free_text_argument(task);
-        let names = task.args.map().keys().filter(|name| !parts.is_wording(name, free_text_name));
+        let names = task.args.map().keys().filter(|name| !scenario.is_wording(name, free_text_name));
         let mut material: BTreeSet<String> = names.cloned().collect();
 
         // Another agent's task may have extra arguments. They are material too, except for either task's free text.
-        for other_task in parts.base_scenario.others.iter().filter_map(|other| other.task.as_ref()) {
+        for other_task in scenario.others.iter().filter_map(|other| other.task.as_ref()) {
             let extra_names = other_task.args.map().keys().filter(|name| !task.args.map().contains_key(*name));
             let free_text_names = [free_text_name, Wordings::free_text_argument(other_task)];
             material.extend(extra_names.filter(|name| !free_text_names.contains(&name.as_str())).cloned());
@@ -75,27 +75,27 @@ impl RunSpec {
         if !self.key_source().is_stable() {
             return self.clone();
         }
-        self.edited(SpecParts::pin_key)
+        self.edited(Scenario::pin_key)
     }
 }
 
-impl SpecParts {
+impl Scenario {
     /// Makes the first agent pin its key as the recipe says.
     pub fn pin_key(&mut self) {
-        self.base_scenario.strategy.key = KeySource::Pinned(PinOptions::recommended_for(self));
+        self.strategy.key = KeySource::Pinned(PinOptions::recommended_for(self));
     }
 
     /// Whether this argument of the first agent's task is mere wording. `free_text_name` is the argument that a model
     /// rewords by default.
     fn is_wording(&self, name: &str, free_text_name: &str) -> bool {
-        let task = &self.base_scenario.task;
+        let task = &self.task;
 
         // A file can also use `model-rewords` for a real change, such as another amount, which does not count here.
         let reworded = self.rewording().and_then(|rewording| rewording.retry_arguments().get(name));
         if reworded.is_some_and(|value| wording::is_rewording(name, &task.args.map()[name], value)) {
             return true;
         }
-        match self.base_scenario.strategy.drift.as_ref().and_then(|drift| drift.args.get(name)) {
+        match self.strategy.drift.as_ref().and_then(|drift| drift.args.get(name)) {
             Some(value) => wording::is_drift_rewording(task, None, name, value),
             None => name == free_text_name,
         }

@@ -11,7 +11,7 @@
 //! A `Strategy` is recognised as a preset if all its fields are equal to the preset's, including the name. So these
 //! rules do not apply to a copy that the user has edited.
 
-use super::{PinOptions, RunSpec, SpecParts};
+use super::{PinOptions, RunSpec};
 use crate::model::circumstance::Circumstance;
 use crate::model::strategy::KeySource;
 use crate::model::{Scenario, Strategy};
@@ -25,10 +25,10 @@ impl RunSpec {
 
     /// The same run with another strategy.
     pub fn with_strategy(&self, strategy: &Strategy) -> Self {
-        self.edited(|parts| {
-            parts.base_scenario.strategy = strategy.clone();
+        self.edited(|scenario| {
+            scenario.strategy = strategy.clone();
             if strategy == Strategy::pinned_key_preset() {
-                parts.pin_key();
+                scenario.pin_key();
             }
         })
     }
@@ -36,12 +36,12 @@ impl RunSpec {
     /// Gives `pinned-intent-key` its record in advance, if the circumstances that may be added `later` include a
     /// rewording.
     pub(crate) fn with_record_if_needed_by(&self, later: &[Circumstance]) -> Self {
-        self.edited(|parts| {
+        self.edited(|scenario| {
             // The upgrade reads the rewording to choose the material arguments, so add `later` just for that call.
-            let original_count = parts.circumstances.len();
-            parts.circumstances.extend_from_slice(later);
-            parts.upgrade_pinned_intent_key_if_reworded();
-            parts.circumstances.truncate(original_count);
+            let original_count = scenario.circumstances.len();
+            scenario.circumstances.extend_from_slice(later);
+            scenario.upgrade_pinned_intent_key_if_reworded();
+            scenario.circumstances.truncate(original_count);
         })
     }
 
@@ -49,19 +49,19 @@ impl RunSpec {
     pub fn with_strategy_adding_record(&self, strategy: &Strategy) -> Self {
         let run = self.with_strategy(strategy);
         // `pinned-key` has a record already, so pinning it again does no harm.
-        if strategy.is_pinned_key_preset() { run.edited(SpecParts::pin_key) } else { run }
+        if strategy.is_pinned_key_preset() { run.edited(Scenario::pin_key) } else { run }
     }
 }
 
-impl SpecParts {
+impl Scenario {
     /// If the model rewords its call, gives a record to each agent that runs `pinned-intent-key`.
     pub(super) fn upgrade_pinned_intent_key_if_reworded(&mut self) {
         let lacks_record = |strategy: &Strategy| strategy == Strategy::pinned_intent_key_preset();
-        if self.rewording().is_none() || !self.base_scenario.strategies().any(lacks_record) {
+        if self.rewording().is_none() || !self.strategies().any(lacks_record) {
             return;
         }
         let pin = PinOptions::recommended_for(self);
-        for strategy in self.base_scenario.strategies_mut().filter(|strategy| lacks_record(strategy)) {
+        for strategy in self.strategies_mut().filter(|strategy| lacks_record(strategy)) {
             strategy.key = KeySource::Pinned(pin.clone());
         }
     }

@@ -1,8 +1,6 @@
 //! The JSON Schema of the files that contain a scenario. A test writes it to `assets`.
 //!
-//! A file can say more than the type `Scenario` can hold, so this module extends the derived schema. It adds the field
-//! `whatIf`, and two more ways to choose an idempotency key: `hashed`, and `pinned` with its `keyLifetime` and
-//! `material`.
+//! This module adds what cannot be derived: the descriptions of presets, and the key `pinned` with its options.
 
 mod hover;
 mod presets;
@@ -16,7 +14,7 @@ use crate::model::circumstance::WhatIfEntry;
 use crate::model::json::SCHEMA_FIELD;
 use crate::model::{Scenario, SimDuration};
 
-/// The schema of a public type, in which each scenario also accepts the additional fields and values of a file.
+/// The schema of a file that holds a `T`.
 pub fn schema_of_file<T: JsonSchema>() -> Schema {
     for_editors(schema_with::<T>(SchemaGenerator::default()))
 }
@@ -24,7 +22,6 @@ pub fn schema_of_file<T: JsonSchema>() -> Schema {
 /// Like [`schema_of_file`], with the definitions that `generator` already has. The caller adds its own fields, and
 /// then calls [`for_editors`].
 pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Value {
-    let what_if_entry = generator.subschema_for::<WhatIfEntry>();
     let duration = generator.subschema_for::<SimDuration>();
     let mut root = generator.into_root_schema_for::<T>().to_value();
 
@@ -52,16 +49,6 @@ pub(crate) fn schema_with<T: JsonSchema>(mut generator: SchemaGenerator) -> Valu
             a reworded call goes to a person.",
     });
 
-    // The root type has no entry in `$defs`.
-    let is_scenario = T::schema_name() == Scenario::schema_name();
-    let scenario = if is_scenario { &mut root } else { &mut root["$defs"]["Scenario"] };
-    scenario["properties"]["whatIf"] = json!({
-        "type": "array",
-        "items": what_if_entry,
-        "default": [],
-        "description": "Circumstances that hold for the whole run, in any order. Each is a word, or an object that \
-            also gives its times.",
-    });
     root["properties"][SCHEMA_FIELD] = json!({ "type": "string", "description": "The location of this schema, for your editor. retryscope ignores it." });
     root
 }

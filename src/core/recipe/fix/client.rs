@@ -154,7 +154,7 @@ fn changes_for_honest_reports(spec: &RunSpec, earlier_changes: &[ClientChange]) 
 fn without_no_ops(spec: &RunSpec, mut changes: Vec<ClientChange>) -> Vec<ClientChange> {
     let mut changed_spec = spec.clone();
     changes.retain(|change| {
-        let next = changed_spec.edited(|parts| change.apply(parts));
+        let next = changed_spec.edited(|scenario| change.apply(scenario));
         let alters_spec = next != changed_spec;
         changed_spec = next;
         alters_spec
@@ -164,9 +164,9 @@ fn without_no_ops(spec: &RunSpec, mut changes: Vec<ClientChange>) -> Vec<ClientC
 
 /// A copy of the spec with these changes, made in order.
 fn with_changes(spec: &RunSpec, changes: &[ClientChange]) -> RunSpec {
-    spec.edited(|parts| {
+    spec.edited(|scenario| {
         for change in changes {
-            change.apply(parts);
+            change.apply(scenario);
         }
     })
 }

@@ -4,8 +4,8 @@ use super::trial::{FixStep, is_corrected_by};
 use crate::judgement::caveat::ENDLESS;
 use crate::model::by_name::Preset as _;
 use crate::model::fault::RequestDelivery;
-use crate::model::spec::{RunSpec, SpecParts};
-use crate::model::{Fault, SimDuration, Text, Time};
+use crate::model::spec::RunSpec;
+use crate::model::{Fault, Scenario, SimDuration, Text, Time};
 
 /// `None` if the run has no queue, ends well already, or goes wrong with any lease.
 pub(super) fn correcting_lease(run: &RunSpec) -> Option<SimDuration> {
@@ -25,8 +25,8 @@ pub(super) fn correcting_lease(run: &RunSpec) -> Option<SimDuration> {
     leases.into_iter().find(|lease| is_corrected_by(run, &[FixStep::Lease(*lease)]))
 }
 
-pub(super) fn lengthen(parts: &mut SpecParts, minimum: SimDuration) {
-    let fault = &mut parts.base_scenario.fault;
+pub(super) fn lengthen(scenario: &mut Scenario, minimum: SimDuration) {
+    let fault = &mut scenario.fault;
     for call in &mut fault.plan.calls {
         if let RequestDelivery::Leased { lease, .. } = &mut call.request {
             *lease = minimum.max(*lease);

@@ -4,9 +4,9 @@
 //! request that is still in flight then causes a duplicate, so the wait has to outlast the slowest request.
 
 use crate::judgement::caveat;
-use crate::model::SimDuration;
 use crate::model::circumstance::Circumstance;
-use crate::model::spec::{RunSpec, SpecParts};
+use crate::model::spec::RunSpec;
+use crate::model::{Scenario, SimDuration};
 use crate::search::extra::ordinary::{late_message_delay, slow_processing_time};
 use crate::trace::steps::{self, StepKind};
 use crate::trace::{Message, Payload, Trace};
@@ -62,8 +62,8 @@ pub(crate) fn longest_request_time(run: &RunSpec) -> SimDuration {
     most_delayed.max(late_request_to_slow_service).max(own).min(SimDuration::MAX)
 }
 
-pub(super) fn lengthen_wait(parts: &mut SpecParts, minimum: SimDuration) {
-    for circumstance in &mut parts.circumstances {
+pub(super) fn lengthen_wait(scenario: &mut Scenario, minimum: SimDuration) {
+    for circumstance in &mut scenario.circumstances {
         if let Circumstance::PersonDecides(wait) = circumstance {
             *wait = minimum.max(*wait);
         }

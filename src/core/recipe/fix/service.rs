@@ -8,9 +8,9 @@ use super::{resends_key, with_client_following_recipe};
 use crate::judgement::caveat;
 use crate::model::circumstance::Circumstance;
 use crate::model::contract::{InProgress, KeyRecording, Keys, Repeat, Retention, UnfinishedKey};
-use crate::model::spec::{PinOptions, RunSpec, SpecParts};
+use crate::model::spec::{PinOptions, RunSpec};
 use crate::model::strategy::{Jitter, Reaction};
-use crate::model::{Contract, FaultPlan, SimDuration, Time};
+use crate::model::{Contract, FaultPlan, Scenario, SimDuration, Time};
 use crate::recipe::vendor::is_retention_guessed;
 use crate::search::extra::ordinary::slow_processing_time;
 use crate::trace::OutcomeKind;
@@ -42,15 +42,15 @@ pub(crate) fn missing_guarantees(run: &RunSpec) -> impl Iterator<Item = ServiceC
 
 impl ServiceChange {
     fn is_already_made_in(self, run: &RunSpec) -> bool {
-        let changed = run.edited(|parts| self.apply(parts));
+        let changed = run.edited(|scenario| self.apply(scenario));
         changed == *run
     }
 
     /// Changes the contract, and removes any circumstance that would override the change, such as `keys-ignored`.
-    pub(crate) fn apply(self, parts: &mut SpecParts) {
-        parts.circumstances.retain(|circumstance| Self::remedy_for(circumstance) != Some(self));
+    pub(crate) fn apply(self, scenario: &mut Scenario) {
+        scenario.circumstances.retain(|circumstance| Self::remedy_for(circumstance) != Some(self));
 
-        let contract = &mut parts.base_scenario.contract;
+        let contract = &mut scenario.contract;
         match self {
             Self::HonourKeys if !contract.stores_keys() => contract.keys = Keys::Stored,
             Self::KeepKeysForever => contract.retention = Retention::Forever,
@@ -169,9 +169,9 @@ fn can_outlast_retention(run: &RunSpec) -> bool {
 /// has too many events to simulate.
 fn needed_retention(run: &RunSpec) -> Option<SimDuration> {
     // Today's retention must not cut the client's retries short.
-    let with_lasting_keys = run.edited(|parts| {
-        ServiceChange::HonourKeys.apply(parts);
-        ServiceChange::KeepKeysForever.apply(parts);
+    let with_lasting_keys = run.edited(|scenario| {
+        ServiceChange::HonourKeys.apply(scenario);
+        ServiceChange::KeepKeysForever.apply(scenario);
     });
     let fixed = with_client_following_recipe(&with_lasting_keys);
 
@@ -187,12 +187,12 @@ fn needed_retention(run: &RunSpec) -> Option<SimDuration> {
 /// How long after the first request a delayed one can arrive. `None` if the run has too many events to simulate.
 fn last_arrival(run: &RunSpec) -> Option<SimDuration> {
     // No run lasts longer than the one in which every attempt waits in vain.
-    let longest_run = without_faults(run).edited(|parts| {
+    let longest_run = without_faults(run).edited(|scenario| {
         // The fix may have told the client to send only once, because today's keys expire too soon. Let it resend here,
         // because the goal is a service to which resending is safe.
-        allow_resends(parts, PinOptions::DEFAULT_KEY_LIFETIME);
-        parts.add_circumstance(Circumstance::NoResponses);
-        for strategy in parts.base_scenario.strategies_mut() {
+        allow_resends(scenario, PinOptions::DEFAULT_KEY_LIFETIME);
+        scenario.add_circumstance(Circumstance::NoResponses);
+        for strategy in scenario.strategies_mut() {
             // Keep retrying, so that the client uses all its attempts.
             strategy.on_timeout = Reaction::Retry;
             strategy.on_unverified = Reaction::Retry;
@@ -238,9 +238,9 @@ fn can_service_crash_do_harm(contract: &Contract) -> bool {
 fn needs_replay_to_complete(run: &RunSpec) -> bool {
     let completes = |run: &RunSpec| run.simulate().is_ok_and(|trace| trace.worst() == OutcomeKind::Right);
     let faultless = without_faults(run);
-    !completes(&faultless) && completes(&faultless.edited(|parts| ServiceChange::ReplayResponse.apply(parts)))
+    !completes(&faultless) && completes(&faultless.edited(|scenario| ServiceChange::ReplayResponse.apply(scenario)))
 }
 
 fn without_faults(run: &RunSpec) -> RunSpec {
-    run.edited(|parts| parts.base_scenario.fault.plan = FaultPlan::default())
+    run.edited(|scenario| scenario.fault.plan = FaultPlan::default())
 }

@@ -8,9 +8,9 @@ use super::lease;
 use super::service::ServiceChange;
 use crate::judgement::caveat;
 use crate::model::circumstance::Circumstance;
-use crate::model::spec::{PinOptions, RunSpec, SpecParts};
+use crate::model::spec::{PinOptions, RunSpec};
 use crate::model::strategy::KeySource;
-use crate::model::{SimDuration, Strategy, Text};
+use crate::model::{Scenario, SimDuration, Strategy, Text};
 use crate::recipe::vendor;
 use crate::sim::Simulator;
 use crate::trace::OutcomeKind;
@@ -55,12 +55,12 @@ impl FixStep {
         }
     }
 
-    fn apply(self, parts: &mut SpecParts) {
+    fn apply(self, scenario: &mut Scenario) {
         match self {
-            Self::Client(change) => change.apply(parts),
-            Self::Lease(minimum) => lease::lengthen(parts, minimum),
-            Self::Service(change) => change.apply(parts),
-            Self::Resend(period) => allow_resends(parts, period.unwrap_or(PinOptions::DEFAULT_KEY_LIFETIME)),
+            Self::Client(change) => change.apply(scenario),
+            Self::Lease(minimum) => lease::lengthen(scenario, minimum),
+            Self::Service(change) => change.apply(scenario),
+            Self::Resend(period) => allow_resends(scenario, period.unwrap_or(PinOptions::DEFAULT_KEY_LIFETIME)),
         }
     }
 }
@@ -122,25 +122,25 @@ pub(super) fn ends_no_worse_than(spec: &RunSpec, limit: OutcomeKind) -> bool {
 
 /// A copy of the run with these steps, taken in order.
 pub(super) fn with_fix(run: &RunSpec, steps: &[FixStep]) -> RunSpec {
-    run.edited(|parts| {
+    run.edited(|scenario| {
         // The file's expected result describes the run before the fix.
-        parts.base_scenario.expect = None;
-        let before = parts.clone();
+        scenario.expect = None;
+        let before = scenario.clone();
 
         // A new pin states `material`, after which an argument that only a retry adds would count as a rewording.
         let (first_steps, later_steps): (Vec<&FixStep>, Vec<&FixStep>) =
             steps.iter().partition(|step| step.client_change() == Some(ClientChange::KeepArguments));
         for step in first_steps.into_iter().chain(later_steps) {
-            step.apply(parts);
+            step.apply(scenario);
         }
-        rename_changed(parts, &before);
+        rename_changed(scenario, &before);
     })
 }
 
 /// Renames the contract and each strategy that has changed, so that a fixed policy is not still called `naive-retry`.
-fn rename_changed(parts: &mut SpecParts, before: &SpecParts) {
-    let contract = &mut parts.base_scenario.contract;
-    let old_contract = &before.base_scenario.contract;
+fn rename_changed(scenario: &mut Scenario, before: &Scenario) {
+    let contract = &mut scenario.contract;
+    let old_contract = &before.contract;
     if contract != old_contract {
         let is_still_guess = vendor::is_retention_guessed(contract) && contract.retention == old_contract.retention;
         // It is no longer the service that the name and the source describe.
@@ -151,7 +151,7 @@ fn rename_changed(parts: &mut SpecParts, before: &SpecParts) {
         }
     }
 
-    for (strategy, old) in parts.base_scenario.strategies_mut().zip(before.base_scenario.strategies()) {
+    for (strategy, old) in scenario.strategies_mut().zip(before.strategies()) {
         if strategy != old {
             strategy.name = fixed_strategy_name(&strategy.key);
         }

@@ -4,7 +4,6 @@
 
 use super::trial::ends_no_worse_than;
 use crate::model::contract::{KeyRecording, StoredOutcomes};
-use crate::model::spec::HasSpec as _;
 use crate::trace::split::Survivor;
 use crate::trace::{Event, EventKind, OutcomeKind, Refusal, Trace};
 
@@ -23,8 +22,7 @@ pub const STORED_ERROR_ADVICE: &str =
 
 /// Whether a task is left undone only because the service replays a stored error.
 pub fn fails_because_of_stored_error(trace: &Trace) -> bool {
-    let without_stored_errors =
-        trace.spec().edited(|parts| parts.base_scenario.contract.stores = StoredOutcomes::Successes);
+    let without_stored_errors = trace.spec().edited(|scenario| scenario.contract.stores = StoredOutcomes::Successes);
     let is_simulated = trace.observed().is_none();
     is_simulated
         && trace.worst() != OutcomeKind::Right
@@ -40,7 +38,7 @@ pub(crate) fn fails_because_of_key_without_effect(trace: &Trace) -> bool {
     let is_refusal = |event: &Event| {
         matches!(event.what, EventKind::Refused { refusal: Refusal::AlreadyUsed | Refusal::InProgress, .. })
     };
-    let atomic = trace.spec().edited(|parts| parts.base_scenario.contract.recorded = KeyRecording::WithEffect);
+    let atomic = trace.spec().edited(|scenario| scenario.contract.recorded = KeyRecording::WithEffect);
     trace.observed().is_none()
         && trace.events().iter().any(leaves_key)
         && trace.events().iter().any(is_refusal)

@@ -22,7 +22,6 @@ use crate::advise::questionnaire::{all_questions, answer_index_in};
 use crate::advise::spec::SpecAdvice;
 use crate::advise::ticket::{Ticket, TicketLine, TicketVerdict};
 use crate::lesson::outline::code_outline;
-use crate::model::spec::HasSpec as _;
 use crate::recipe;
 use crate::report::json::pretty;
 use crate::report::markdown::cell;

@@ -6,7 +6,6 @@ use serde_json::{Value, json};
 
 use super::forbidden_outcomes;
 use super::verdict::SearchVerdict;
-use crate::model::spec::HasSpec as _;
 use crate::report::assumptions;
 use crate::report::json::{line, object_by_outcome, pretty};
 use crate::search::Delays;
@@ -18,7 +17,7 @@ use crate::search::safety::{Failure, Trigger};
 use crate::trace::OutcomeKind;
 
 /// The result as JSON, indented unless `one_line` is set.
-pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> String {
+pub fn json(file: Option<&str>, search: &Exploration, one_line: bool) -> String {
     let scenario = search.scenario();
     let findings = search.findings();
     let bounds = search.bounds();
@@ -71,7 +70,7 @@ pub fn json(file: Option<&str>, search: &Exploration<'_>, one_line: bool) -> Str
     if one_line { line(&document) } else { pretty(&document) }
 }
 
-fn counterexample_json(failure: &Failure, search: &Exploration<'_>) -> Value {
+fn counterexample_json(failure: &Failure, search: &Exploration) -> Value {
     let example = &failure.counterexample;
     let trigger = match failure.trigger {
         Trigger::Crash(_) => "agent-crash",
@@ -94,7 +93,7 @@ fn counterexample_json(failure: &Failure, search: &Exploration<'_>) -> Value {
 }
 
 /// The worst outcome of each kind of extra run.
-fn extra_runs_json(search: &Exploration<'_>) -> Value {
+fn extra_runs_json(search: &Exploration) -> Value {
     let extra = search.extra_runs();
     let outcomes = extra_run_outcomes(extra);
     let worst_after = |trigger| {

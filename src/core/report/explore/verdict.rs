@@ -3,7 +3,6 @@
 //! One failing run is enough to fail, but a pass needs a complete search. For example, a search that is interrupted
 //! after 500 harmless plans out of 1,296 is unknown.
 
-use crate::model::spec::HasSpec as _;
 use crate::search::explore::Exploration;
 use crate::search::fix::is_wrong;
 use crate::search::safety::{Failure, Trigger};
@@ -16,7 +15,7 @@ pub(super) enum SearchVerdict {
 }
 
 impl SearchVerdict {
-    pub(super) fn of(search: &Exploration<'_>) -> Self {
+    pub(super) fn of(search: &Exploration) -> Self {
         if let Some(failure) = search.failure() {
             return Self::Fail(Box::new(failure));
         }
@@ -41,7 +40,7 @@ pub(super) enum CoverageGap {
     ExtraRunsTooLong,
 }
 
-fn first_coverage_gap(search: &Exploration<'_>) -> Option<CoverageGap> {
+fn first_coverage_gap(search: &Exploration) -> Option<CoverageGap> {
     if !search.is_done() {
         return Some(CoverageGap::Interrupted);
     }

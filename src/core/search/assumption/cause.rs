@@ -12,7 +12,7 @@ mod enforce;
 use super::witness::JudgedRun;
 use super::{Assumption, AssumptionKind, is_duplicate};
 use crate::model::SimDuration;
-use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::search::duplicate::{self, Duplicate, DuplicateOrigin};
 use crate::trace::{OutcomeKind, Trace};
 
@@ -140,7 +140,7 @@ impl<'a> Resimulation<'a> {
 
     /// Whether the harm disappears if these assumptions are made to hold.
     fn is_cured_by(&self, holding: &[AssumptionKind]) -> bool {
-        let changed = self.spec.edited(|parts| holding.iter().for_each(|kind| kind.enforce(parts)));
+        let changed = self.spec.edited(|scenario| holding.iter().for_each(|kind| kind.enforce(scenario)));
         !self.has_unexplained_harm(&changed)
     }
 

@@ -10,7 +10,7 @@ use super::client_profile::ClientProfile;
 use super::key_scope::KeyScope;
 use super::service_profile::ServiceProfile;
 use crate::model::circumstance::Rewording;
-use crate::model::spec::{PinOptions, RunSpec, rename_changed_presets};
+use crate::model::spec::{PinOptions, RunSpec};
 use crate::model::strategy::{Crash, KeySource};
 use crate::model::task::Args;
 use crate::model::wording::{drift_changes_operation, model_changes_operation};
@@ -167,14 +167,13 @@ impl AgentProfile {
 fn run_of_one_agent(spec: &RunSpec, agent: AgentId) -> RunSpec {
     let settings = spec.settings();
     let (task, strategy, _starts_at) = settings.agent_settings(agent.index());
-    spec.edited(|parts| {
-        parts.base_scenario =
-            Scenario { task: task.clone(), others: Vec::new(), expect: None, ..Scenario::clone(settings) };
-        parts.base_scenario.strategy = Strategy { crash: None, ..strategy.clone() };
+    spec.edited(|scenario| {
+        *scenario = Scenario { task: task.clone(), others: Vec::new(), expect: None, ..settings.clone() };
+        scenario.strategy = Strategy { crash: None, ..strategy.clone() };
         // If the settings no longer match their preset, they must not keep its name.
-        rename_changed_presets(&mut parts.base_scenario);
+        scenario.rename_changed_presets();
         // `settings` already has the values that circumstances set, such as a shorter retention. If a witness needs an
         // event, such as a restart, it adds that itself.
-        parts.circumstances.clear();
+        scenario.circumstances.clear();
     })
 }

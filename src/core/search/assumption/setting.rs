@@ -7,11 +7,10 @@ use std::collections::BTreeMap;
 
 use strum::VariantArray;
 
-use crate::model::SimDuration;
 use crate::model::contract::{KeyRecording, Keys, ReadPath, Repeat, StoredOutcomes};
 use crate::model::fault::LookupOutcome;
-use crate::model::spec::{HasSpec as _, SpecParts};
 use crate::model::strategy::KeySource;
+use crate::model::{Scenario, SimDuration};
 use crate::trace::split::Interruption;
 use crate::trace::{EventKind, Payload, Trace};
 
@@ -20,7 +19,7 @@ pub fn decisive_settings(run: &Trace) -> Vec<String> {
     let spec = run.spec().with_circumstances_inlined();
     let mut decisive = Weakness::VARIANTS.to_vec();
     decisive.retain(|weakness| {
-        let without = spec.edited(|parts| weakness.remove(parts));
+        let without = spec.edited(|scenario| weakness.remove(scenario));
         without != spec && weakness.shows_in(run) && without.simulate().is_ok_and(|run| run.worst().is_honest())
     });
 
@@ -63,8 +62,7 @@ impl Weakness {
         }
     }
 
-    fn remove(self, parts: &mut SpecParts) {
-        let scenario = &mut parts.base_scenario;
+    fn remove(self, scenario: &mut Scenario) {
         let contract = &mut scenario.contract;
         match self {
             Self::StaleLookups => {
@@ -84,7 +82,7 @@ impl Weakness {
             Self::ConflictForRepeat => contract.repeat = Repeat::Replay,
             Self::StoredErrors => contract.stores = StoredOutcomes::Successes,
             Self::KeyApartFromEffect => contract.recorded = KeyRecording::WithEffect,
-            Self::SharedHash => parts.change_strategies(|strategy| {
+            Self::SharedHash => scenario.change_strategies(|strategy| {
                 if strategy.key == KeySource::Hashed {
                     strategy.set_key(KeySource::PerIntent);
                 }

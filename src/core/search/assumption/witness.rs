@@ -10,7 +10,7 @@
 use super::profile::AgentProfile;
 use crate::model::circumstance::Circumstance;
 use crate::model::fault::{Call, CallFault, Copies, LookupFault, MessageDelivery, RequestDelivery, ServiceOutcome};
-use crate::model::spec::{HasSpec as _, RunSpec, rename_changed_presets};
+use crate::model::spec::RunSpec;
 use crate::model::strategy::{Crash, KeySource};
 use crate::model::{Fault, FaultPlan, Scenario, SimDuration};
 use crate::search::bounds::{Bounds, FaultKind};
@@ -141,18 +141,18 @@ impl Witness {
     }
 
     pub(super) fn with_circumstance(self, circumstance: Circumstance) -> Self {
-        Self { spec: self.spec.edited(|parts| parts.add_circumstance(circumstance)), ..self }
+        Self { spec: self.spec.edited(|scenario| scenario.add_circumstance(circumstance)), ..self }
     }
 
     pub(super) fn with_key(self, key: KeySource) -> Self {
-        Self { spec: self.spec.edited(|parts| parts.base_scenario.strategy.set_key(key)), ..self }
+        Self { spec: self.spec.edited(|scenario| scenario.strategy.set_key(key)), ..self }
     }
 
     pub(super) fn with_crash(self, crash: Crash) -> Self {
-        let spec = self.spec.edited(|parts| {
-            parts.base_scenario.strategy.crash = Some(crash);
+        let spec = self.spec.edited(|scenario| {
+            scenario.strategy.crash = Some(crash);
             // With a crash, the strategy is no longer the preset whose name it has.
-            rename_changed_presets(&mut parts.base_scenario);
+            scenario.rename_changed_presets();
         });
         Self { spec, ..self }
     }
@@ -226,9 +226,9 @@ pub(super) fn has_no_effect_without_faults(profile: &AgentProfile) -> bool {
 
 fn without_unused_faults(run: &Trace) -> Result<JudgedRun, TooManyEvents> {
     let sent = MessageCount::of(run);
-    let shortened = run.spec().edited(|parts| {
-        parts.base_scenario.fault.plan.calls.retain(|fault| fault.call.get() <= sent.calls);
-        parts.base_scenario.fault.plan.lookups.retain(|fault| fault.lookup.get() <= sent.lookups);
+    let shortened = run.spec().edited(|scenario| {
+        scenario.fault.plan.calls.retain(|fault| fault.call.get() <= sent.calls);
+        scenario.fault.plan.lookups.retain(|fault| fault.lookup.get() <= sent.lookups);
     });
     shortened.simulate().map(JudgedRun::checking_arguments)
 }

@@ -86,16 +86,16 @@ fn strategy_of(scenario: &Scenario, agent: AgentId) -> &Strategy {
 /// Replaces one agent's crash, or removes it if `crash` is `None`. The other agents keep their `crash` fields.
 fn with_own_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
     let new_strategy = strategy_with_crash(spec, agent, crash);
-    spec.edited(|parts| {
+    spec.edited(|scenario| {
         // An agent without a strategy of its own shares the first agent's, and would get the new crash too. So give
         // each such agent a copy of the unchanged strategy first.
         let is_first_agent = agent.index() == 0;
         if is_first_agent {
-            for other in 1..=parts.base_scenario.others.len() {
-                parts.ensure_own_strategy(other);
+            for other in 1..=scenario.others.len() {
+                scenario.ensure_own_strategy(other);
             }
         }
-        *parts.ensure_own_strategy(agent.index()) = new_strategy;
+        *scenario.ensure_own_strategy(agent.index()) = new_strategy;
     })
 }
 
@@ -152,16 +152,16 @@ fn crashes_twice(spec: &RunSpec, agent: AgentId) -> bool {
 /// only the crash from `agent-restarts` remains.
 fn with_shared_crash(spec: &RunSpec, agent: AgentId, crash: Option<Crash>) -> RunSpec {
     let new_strategy = strategy_with_crash(spec, agent, crash);
-    spec.edited(|parts| {
+    spec.edited(|scenario| {
         // An agent cannot crash before it starts. An agent that starts after the new crash therefore keeps a copy of
         // the original strategy. As with any copy, that agent then crashes only once.
         for (agent_index, other) in (1..).zip(&spec.base_scenario().others) {
             let starts_after_crash = new_strategy.crash.as_ref().is_some_and(|crash| other.starts_at > crash.at);
             if starts_after_crash {
-                parts.ensure_own_strategy(agent_index);
+                scenario.ensure_own_strategy(agent_index);
             }
         }
-        parts.base_scenario.strategy = new_strategy;
+        scenario.strategy = new_strategy;
     })
 }
 

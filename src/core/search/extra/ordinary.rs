@@ -79,10 +79,10 @@ pub(in crate::search) fn runs(spec: &RunSpec, bounds: &Bounds) -> (Vec<Trace>, O
 
 /// The run as it is, with a slow service, and with a second operation unless that exceeds the limit on agents.
 fn variants(spec: &RunSpec) -> Vec<RunSpec> {
-    let slow =
-        spec.edited(|parts| parts.add_circumstance(Circumstance::SlowService(slow_processing_time(spec.settings()))));
-    let two_operations = spec.edited(|parts| {
-        parts.add_circumstance(CircumstanceKind::SecondOperation.with_default_options(spec.settings()));
+    let slow = spec
+        .edited(|scenario| scenario.add_circumstance(Circumstance::SlowService(slow_processing_time(spec.settings()))));
+    let two_operations = spec.edited(|scenario| {
+        scenario.add_circumstance(CircumstanceKind::SecondOperation.with_default_options(spec.settings()));
     });
 
     let mut variants = vec![spec.clone(), slow];

@@ -19,7 +19,7 @@ use std::collections::BTreeSet;
 
 pub use super::text::{crash_hint, describe_harm};
 use super::{ExtraRuns, Failure, Trigger, failure_of};
-use crate::model::spec::{HasSpec as _, RunSpec};
+use crate::model::spec::RunSpec;
 use crate::search::assumption::cause::{self, Cause};
 use crate::search::assumption::witness::JudgedRun;
 use crate::search::assumption::{Assumption, AssumptionKind, describe_harms, relies_on_permanent_keys};

@@ -5,7 +5,6 @@
 
 use super::{key_reuse, sources};
 use crate::model::Scenario;
-use crate::model::spec::HasSpec as _;
 use crate::model::text::{capital, truncated_name};
 use crate::trace::{OutcomeKind, Trace, names};
 

@@ -126,8 +126,7 @@ impl Live {
         task: TaskId,
         action: impl FnOnce(&mut Run<'_, LiveRecorder>) -> T,
     ) -> T {
-        #[expect(clippy::disallowed_methods, reason = "a live run has no spec, so its scenario is its whole input")]
-        let participants = Participants::new(&self.scenario);
+        let participants = Participants::of_bare_scenario(&self.scenario);
         let charges_before = self.charges().len();
         self.recorder.begin_step(call, task);
 

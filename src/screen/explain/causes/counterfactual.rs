@@ -3,7 +3,6 @@
 //! For example, response 1 is lost, and the agent later repeats its turn. Without a key, there are two charges with or
 //! without that fault, so it is no cause.
 
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::fault::{MessageDelivery, RequestDelivery, ServiceOutcome};
 use retryscope_core::trace::{Message, Payload, Trace};
 
@@ -53,8 +52,8 @@ impl RunHistory<'_> {
         }
 
         // A circumstance such as `error-after-effect` is a fault too, once it is written into the plan.
-        let without_fault = self.trace.spec().with_circumstances_inlined().edited(|parts| {
-            let plan = &mut parts.base_scenario.fault.plan;
+        let without_fault = self.trace.spec().with_circumstances_inlined().edited(|scenario| {
+            let plan = &mut scenario.fault.plan;
             match (fault, plan.calls.iter_mut().find(|planned| planned.call.get() == call)) {
                 (InjectedFault::Outage, _) => plan.outages.clear(),
                 (InjectedFault::Request, Some(planned)) => planned.request = RequestDelivery::default(),

@@ -4,7 +4,6 @@
 //! resumes without its progress, and sends request 2. The initiator of request 2 is the restart. A copy that the
 //! network makes of a request does not count.
 
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps;
 use retryscope_core::internal::steps::{HarnessStep, StepKind};
 use retryscope_core::model::AgentId;

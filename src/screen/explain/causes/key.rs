@@ -3,7 +3,6 @@
 //! This compares the idempotency keys of two effects of one task. For example, if neither has a key, the cause is
 //! `Without a key, the service could not spot the repeat.`
 
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::{steps, why_not_deduplicated};
 use retryscope_core::model::strategy::KeySource;
 use retryscope_core::trace::world::Charge;

@@ -11,7 +11,6 @@
 //! names only one cause that *settled* the result: the person's decision if there is one, and otherwise the shortcut.
 
 use retryscope_core::internal::caveat;
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::model::strategy::KeySource;
 use retryscope_core::model::text::{capital, truncated_name};

@@ -12,7 +12,6 @@
 //! sending. These orders can differ: if request 1 is delayed, request 2 makes the original, and request 1 the
 //! duplicate.
 
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self, RecordState, StepKind};
 use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::world::Charge;

@@ -6,7 +6,6 @@
 //! A line that is merely risky is not marked: the same code has no mark in a run that goes well. For example,
 //! `key = new_key()` gets the note `new every time` only once two keys have led to two charges.
 
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::AgentId;
 use retryscope_core::model::contract::Keys;
 use retryscope_core::model::strategy::KeySource;

@@ -14,10 +14,10 @@ use std::collections::BTreeMap;
 use retryscope_core::internal::circumstance::{Circumstance, CircumstanceKind};
 use retryscope_core::internal::names;
 use retryscope_core::internal::recipe::fix;
-use retryscope_core::internal::spec::{HasSpec as _, PinOptions, SpecParts};
+use retryscope_core::internal::spec::PinOptions;
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::model::strategy::{KeySource, Verify};
-use retryscope_core::model::{AgentId, Fault, SimDuration};
+use retryscope_core::model::{AgentId, Fault, Scenario, SimDuration};
 use retryscope_core::trace::{EventKind, Key, Message, OutcomeKind, Payload, Refusal, Response, Snapshot, Trace};
 
 use crate::explain::causes::RunHistory;
@@ -328,12 +328,12 @@ impl<'a> RunFacts<'a> {
 
     /// Whether the operation would have had fewer effects if all its requests had had one key.
     pub(super) fn same_key_would_help(self) -> bool {
-        let with_one_key = |parts: &mut SpecParts| {
+        let with_one_key = |scenario: &mut Scenario| {
             // A retry's arguments can change by the model's rewording, or by the strategy's `drift` setting.
             // Remove both, and derive the key from the first arguments.
-            parts.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording);
-            parts.base_scenario.strategy.drift = None;
-            parts.base_scenario.strategy.set_key(KeySource::PerIntent);
+            scenario.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording);
+            scenario.strategy.drift = None;
+            scenario.strategy.set_key(KeySource::PerIntent);
         };
         self.holds_after(with_one_key, |keyed| keyed.effect_count() < self.effect_count())
     }
@@ -342,7 +342,7 @@ impl<'a> RunFacts<'a> {
     pub(super) fn retry_adds_effect(self) -> bool {
         self.attempts_that_took_effect().iter().any(|attempt| *attempt > 1)
             && self.holds_after(
-                |parts| parts.add_circumstance(Circumstance::NoRetry),
+                |scenario| scenario.add_circumstance(Circumstance::NoRetry),
                 |without| without.effect_count() < self.effect_count(),
             )
     }
@@ -367,7 +367,7 @@ impl<'a> RunFacts<'a> {
     pub(super) fn harmful_look_alike(self) -> Option<&'static str> {
         let goes_wrong_under = |preset| {
             let fault = Fault::preset(preset).expect("a preset");
-            self.holds_after(|parts| parts.base_scenario.fault = fault, |other| !other.trace.worst().is_honest())
+            self.holds_after(|scenario| scenario.fault = fault, |other| !other.trace.worst().is_honest())
         };
         let look_alikes = [("lost-ack", "a lost response"), ("late-commit", "a late request")];
         look_alikes.into_iter().find(|(preset, _)| goes_wrong_under(preset)).map(|(_, words)| words)
@@ -384,9 +384,8 @@ impl<'a> RunFacts<'a> {
             return None;
         }
 
-        let outcome = self
-            .simulate_with(|parts| parts.base_scenario.strategy.set_key(KeySource::Pinned(true_pin.clone())))?
-            .worst();
+        let outcome =
+            self.simulate_with(|scenario| scenario.strategy.set_key(KeySource::Pinned(true_pin.clone())))?.worst();
         if !outcome.is_honest() {
             return None;
         }
@@ -397,25 +396,25 @@ impl<'a> RunFacts<'a> {
     }
 
     fn holds_if_keys_are_ignored(self, claim: impl FnOnce(RunFacts<'_>) -> bool) -> bool {
-        self.has_recognised_key() && self.holds_after(|parts| parts.add_circumstance(Circumstance::IgnoredKeys), claim)
+        self.has_recognised_key()
+            && self.holds_after(|scenario| scenario.add_circumstance(Circumstance::IgnoredKeys), claim)
     }
 
     fn holds_with_hashed_key(self, claim: impl FnOnce(RunFacts<'_>) -> bool) -> bool {
-        self.has_pinned_key()
-            && self.holds_after(|parts| parts.base_scenario.strategy.set_key(KeySource::Hashed), claim)
+        self.has_pinned_key() && self.holds_after(|scenario| scenario.strategy.set_key(KeySource::Hashed), claim)
     }
 
     /// Whether `claim` is true of the run with `change` applied. It is false if that run cannot be simulated.
-    fn holds_after(self, change: impl FnOnce(&mut SpecParts), claim: impl FnOnce(RunFacts<'_>) -> bool) -> bool {
+    fn holds_after(self, change: impl FnOnce(&mut Scenario), claim: impl FnOnce(RunFacts<'_>) -> bool) -> bool {
         self.simulate_with(change).is_some_and(|run| claim(RunFacts { trace: &run }))
     }
 
     /// Simulates the run again with changed inputs.
-    fn simulate_with(self, change: impl FnOnce(&mut SpecParts)) -> Option<Trace> {
-        let spec = self.trace.spec().edited(|parts| {
+    fn simulate_with(self, change: impl FnOnce(&mut Scenario)) -> Option<Trace> {
+        let spec = self.trace.spec().edited(|scenario| {
             // A scenario file can state the result that it expects. That applies only to the unchanged run.
-            parts.base_scenario.expect = None;
-            change(parts);
+            scenario.expect = None;
+            change(scenario);
         });
         spec.check().ok()?;
         spec.simulate().ok()

@@ -15,7 +15,6 @@ mod rewording;
 mod second_operation;
 
 use retryscope_core::internal::caveat::Caveat;
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::what_if::{NoRunReason, WhatIfQuestion};
 use retryscope_core::trace::{OutcomeKind, Trace};
 

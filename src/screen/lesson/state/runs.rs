@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::lesson::{self, StopPoint, fix_name};
-use retryscope_core::internal::spec::{RunSpec, rewording_in};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::{Pane, View};
 use retryscope_core::model::{Task, Text, Time};
 use retryscope_core::trace::{EventKind, Trace};
@@ -100,8 +100,8 @@ impl LessonState {
         let mut runs_of_tool = (0..self.lesson.beats.len())
             .map(|beat| self.run_of_beat(beat))
             .filter(|run| run.base_scenario().task.tool == task.tool);
-        // A rewording is either a circumstance of the run or a setting of its strategy, which `rewording_in` reads.
-        runs_of_tool.find_map(|run| run.rewording().cloned().or_else(|| rewording_in(run.base_scenario())))
+        // A rewording is either a circumstance of the run or a setting of its strategy.
+        runs_of_tool.find_map(|run| run.rewording().cloned().or_else(|| run.base_scenario().rewording_of_strategy()))
     }
 
     /// The sentence that takes the headline's place while the page plays.

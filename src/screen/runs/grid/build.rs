@@ -16,7 +16,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec, crash_and_rewording_of_strategy};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::what_if::RunChange;
 use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Time};
@@ -64,7 +64,7 @@ impl Grid {
     /// If the user edits "mine" into "mine-2", both strategies have a column.
     pub(crate) fn around_edited_spec(&self, latest: &RunSpec) -> Self {
         let mut builder = GridBuilder::new(latest).share_timeout(latest).share_crash_and_rewording(latest);
-        let opened = self.user_specs().opened;
+        let opened = self.user_specs.opened.clone();
         builder.user_specs.opened = replace_parts_with_same_name(&opened, latest);
         builder.build(latest)
     }
@@ -75,8 +75,7 @@ impl Grid {
     /// If this grid has a recording, the caller passes it on with `inherit_recorded_run`. The new grid already keeps
     /// the flag that says whether the recording is on screen.
     pub(crate) fn with_contract_and_sets(&self, contract: Contract, preset_sets: Sets) -> Self {
-        let chosen_run =
-            self.spec_without_circumstances(self.chosen).edited(|parts| parts.base_scenario.contract = contract);
+        let chosen_run = self.spec_without_circumstances(self.chosen).edited(|scenario| scenario.contract = contract);
         let grid = GridBuilder { preset_sets, ..self.to_builder() }.build(&chosen_run);
         let cursor = self.matching_cell_in(&grid, self.cursor());
         let shows_recorded_run = self.shows_seen;
@@ -92,7 +91,7 @@ impl Grid {
 
         let chosen_run = self.spec_without_circumstances(self.chosen);
         let is_already_shared = self.circumstances.has_any_from_user_strategy();
-        let has_nothing_to_share = crash_and_rewording_of_strategy(chosen_run.base_scenario()).is_empty();
+        let has_nothing_to_share = chosen_run.base_scenario().crash_and_rewording_of_strategy().is_empty();
         if is_already_shared || has_nothing_to_share {
             return None;
         }
@@ -102,7 +101,7 @@ impl Grid {
     fn to_builder(&self) -> GridBuilder {
         GridBuilder {
             preset_sets: self.sets.clone(),
-            user_specs: self.user_specs(),
+            user_specs: self.user_specs.clone(),
             circumstances: self.circumstances.clone(),
             preset_timeout: self.preset_timeout,
         }
@@ -155,22 +154,27 @@ impl Grid {
             })
     }
 
-    /// Whether one of the cells is exactly `scenario`. A cell takes its strategy from its column, its fault from its
+    /// Whether a cell is `scenario`, apart from circumstances. It takes its strategy from its column, its fault from its
     /// row, and all other settings from `self.base`.
     fn has_cell_for(&self, scenario: &Scenario) -> bool {
-        let Scenario { strategy, fault, .. } = scenario;
+        let Scenario { strategy, fault, circumstances, .. } = scenario;
         if !self.strategies.iter().any(|column| column.is_variant_of(strategy)) || !self.faults.contains(fault) {
             return false;
         }
         // The column and the row exist. Their cell may still differ in another setting, such as the contract.
-        let cell = Scenario { strategy: strategy.clone(), fault: fault.clone(), ..self.base.clone() };
+        let cell = Scenario {
+            strategy: strategy.clone(),
+            fault: fault.clone(),
+            circumstances: circumstances.clone(),
+            ..self.base.clone()
+        };
         cell == *scenario
     }
 
     /// Whether the user's scenario adds a column or a row that a fresh grid for `wanted` would lack.
     fn has_custom_cells_besides(&self, wanted: &Scenario) -> bool {
         let presets = &self.sets;
-        let user_scenarios = &self.own;
+        let user_scenarios = self.user_specs.scenarios();
         user_scenarios.iter().any(|Scenario { strategy, fault, .. }| {
             let adds_column =
                 !presets.strategies.iter().chain([&wanted.strategy]).any(|known| known.is_variant_of(strategy));
@@ -277,12 +281,12 @@ impl GridBuilder {
         };
         let cell_count = strategies.len() * faults.len();
 
-        // The fields `own`, `choice` and `seen` have released names. These locals say what they hold.
-        let user_scenarios = user_specs.scenarios().map(Scenario::clone);
+        // The fields `choice` and `seen` hold these.
+
         let cursor = chosen_cell;
         let recorded_run = None;
         let mut grid = Grid {
-            base: chosen_run.base_scenario().clone(),
+            base: Scenario { circumstances: Vec::new(), ..chosen_run.base_scenario().clone() },
             strategies,
             pins_each_run,
             faults,
@@ -291,8 +295,7 @@ impl GridBuilder {
             preset_timeout,
 
             sets: preset_sets,
-            own: user_scenarios,
-            stored_user_specs: user_specs,
+            user_specs,
 
             chosen: chosen_cell,
             choice: cursor,
@@ -319,11 +322,11 @@ impl GridBuilder {
 /// one, because otherwise two columns would be called "mine". The same goes for the fault.
 fn replace_parts_with_same_name(opened: &RunSpec, latest: &RunSpec) -> RunSpec {
     opened.edited(|copy| {
-        if copy.base_scenario.strategy.name == latest.base_scenario().strategy.name {
-            copy.base_scenario.strategy = latest.base_scenario().strategy.clone();
+        if copy.strategy.name == latest.base_scenario().strategy.name {
+            copy.strategy = latest.base_scenario().strategy.clone();
         }
-        if copy.base_scenario.fault.name == latest.base_scenario().fault.name {
-            copy.base_scenario.fault = latest.base_scenario().fault.clone();
+        if copy.fault.name == latest.base_scenario().fault.name {
+            copy.fault = latest.base_scenario().fault.clone();
         }
     })
 }

@@ -9,8 +9,8 @@
 //! A circumstance is not shared if one of its kind is chosen. Nor is a rewording shared if the operation starts over.
 
 use retryscope_core::internal::circumstance::Circumstance;
-use retryscope_core::internal::spec::{RunSpec, SpecParts, crash_and_rewording_of_strategy};
-use retryscope_core::model::Fault;
+use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::{Fault, Scenario};
 
 use super::Grid;
 
@@ -31,7 +31,7 @@ impl GridCircumstances {
     }
 
     pub(super) fn share_from_strategy_of(&mut self, user_spec: &RunSpec) {
-        self.from_user_strategy = crash_and_rewording_of_strategy(user_spec.base_scenario());
+        self.from_user_strategy = user_spec.base_scenario().crash_and_rewording_of_strategy();
     }
 
     pub(super) const fn has_any_from_user_strategy(&self) -> bool {
@@ -44,20 +44,20 @@ impl GridCircumstances {
         self.chosen.push(circumstance);
     }
 
-    /// Gives these circumstances to one run. `SpecParts` is the editable form of its spec.
-    pub(super) fn add_to(&self, parts: &mut SpecParts) {
+    /// Gives these circumstances to one run.
+    pub(super) fn add_to(&self, scenario: &mut Scenario) {
         let mut shared: Vec<Circumstance> = self.shared().cloned().collect();
         if !shared.is_empty() {
             // A strategy that already has this crash or rewording, as the user's does, must not get it twice.
-            for already_in_strategy in crash_and_rewording_of_strategy(&parts.base_scenario) {
+            for already_in_strategy in scenario.crash_and_rewording_of_strategy() {
                 shared.retain(|circumstance| !is_same_event(&already_in_strategy, circumstance));
             }
         }
-        parts.circumstances = shared;
-        parts.circumstances.extend_from_slice(&self.chosen);
+        scenario.circumstances = shared;
+        scenario.circumstances.extend_from_slice(&self.chosen);
 
         if self.clears_expectation {
-            parts.base_scenario.expect = None;
+            scenario.expect = None;
         }
     }
 

@@ -1,7 +1,7 @@
 //! The columns of the grid of runs: the preset strategies, and then the user's own.
 
-use retryscope_core::internal::spec::{RunSpec, SpecParts};
-use retryscope_core::model::{SimDuration, Strategy};
+use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::{Scenario, SimDuration, Strategy};
 
 use super::Sets;
 
@@ -53,7 +53,7 @@ fn is_pinned_key_preset_apart_from_timeout(strategy: &Strategy) -> bool {
 /// Whether the key is pinned, and the user has changed none of its options, such as its lifetime.
 fn has_default_pin_options(spec: &RunSpec) -> bool {
     // `pin_key` replaces any existing options with the defaults.
-    let copy_pinned_with_defaults = spec.edited(SpecParts::pin_key);
+    let copy_pinned_with_defaults = spec.edited(Scenario::pin_key);
     spec.key_source() == copy_pinned_with_defaults.key_source()
 }
 

@@ -3,7 +3,7 @@
 //! A cell takes its strategy from the column, and its fault from the row. The rest of the `base` scenario and the
 //! circumstances are the same in all cells.
 
-use retryscope_core::internal::spec::{RunSpec, SpecParts};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
 
 use super::circumstances::GridCircumstances;
@@ -17,7 +17,7 @@ impl Grid {
 
     pub(super) fn spec_without_circumstances(&self, cell: Cell) -> RunSpec {
         let spec = RunSpec::from_scenario(self.base_scenario_of(cell));
-        if self.pins_each_run[cell.strategy] { spec.edited(SpecParts::pin_key) } else { spec }
+        if self.pins_each_run[cell.strategy] { spec.edited(Scenario::pin_key) } else { spec }
     }
 
     fn base_scenario_of(&self, cell: Cell) -> Scenario {
@@ -33,6 +33,7 @@ impl Grid {
             horizon: *horizon,
             seed: *seed,
             others: others.clone(),
+            circumstances: Vec::new(),
             about: about.clone(),
             expect: expect.clone(),
         }
@@ -43,12 +44,12 @@ impl Grid {
         if circumstances.changes_nothing() {
             return spec.clone();
         }
-        spec.edited(|parts| {
-            circumstances.add_to(parts);
+        spec.edited(|scenario| {
+            circumstances.add_to(scenario);
             // Pin the key again, because the circumstances can change which arguments are material. For example, an
             // e-mail's `subject` stops being material if the model only rewords it.
             if self.pins_each_run[column] {
-                parts.pin_key();
+                scenario.pin_key();
             }
         })
     }

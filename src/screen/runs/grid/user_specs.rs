@@ -1,7 +1,4 @@
 //! The user's own scenario, which a grid keeps so that its strategy, fault and contract stay selectable.
-//!
-//! The grid stores it twice. The released field `own` has plain scenarios, which code outside this crate can change.
-//! The private `stored_user_specs` adds what a scenario cannot hold, such as a pinned key.
 
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::by_name::Preset as _;
@@ -23,30 +20,18 @@ impl UserSpecs {
 }
 
 impl Grid {
-    /// The user's specs, including any change that was made to `own`.
-    pub(super) fn user_specs(&self) -> UserSpecs {
-        let [opened, latest] = &self.own;
-        UserSpecs {
-            opened: self.stored_user_specs.opened.edited(|parts| parts.base_scenario = opened.clone()),
-            latest: self.stored_user_specs.latest.edited(|parts| parts.base_scenario = latest.clone()),
-        }
-    }
-
-    pub(crate) const fn scenario_as_opened(&self) -> &Scenario {
-        let [opened, _edited] = &self.own;
-        opened
+    pub(crate) fn scenario_as_opened(&self) -> &Scenario {
+        self.user_specs.opened.base_scenario()
     }
 
     /// Replaces the opened version of the user's scenario, after its file was reloaded. The latest edit stays.
     pub(crate) fn set_scenario_from_file(&mut self, reloaded: RunSpec) {
-        let [opened, _latest] = &mut self.own;
-        *opened = reloaded.base_scenario().clone();
-        self.stored_user_specs.opened = reloaded;
+        self.user_specs.opened = reloaded;
     }
 
     /// Whether the user has switched to a contract that the scenario does not state, either as opened or as edited.
     pub(crate) fn is_contract_switched(&self) -> bool {
-        let [opened, edited] = &self.own;
+        let [opened, edited] = self.user_specs.scenarios();
         self.base.contract != opened.contract && self.base.contract != edited.contract
     }
 
@@ -55,7 +40,7 @@ impl Grid {
     /// For example, the user opens a scenario with the contract "mine", and selects a service that ignores keys. The
     /// grid's `base` scenario then has the selected contract, but "mine" stays first in the list, to be selected again.
     pub fn contracts(&self) -> Vec<Contract> {
-        let [opened, edited] = &self.own;
+        let [opened, edited] = self.user_specs.scenarios();
         let presets = named_contracts(&edited.contract);
         let edited_and_presets = own_first(&edited.contract, presets);
         own_first(&opened.contract, edited_and_presets)

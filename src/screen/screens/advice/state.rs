@@ -147,7 +147,7 @@ impl AdviceState {
             details_scroll_stack: Vec::new(),
 
             // A file's `expect` states how the original run ends, which an answer may change.
-            run_from_answers: run.edited(|parts| parts.base_scenario.expect = None),
+            run_from_answers: run.edited(|scenario| scenario.expect = None),
             chosen_contract: with_circumstances.contract.clone(),
             given,
             retention_status: RetentionStatus::Assumed,

@@ -4,9 +4,9 @@
 
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::recipe;
-use retryscope_core::internal::spec::{HasSpec as _, PinOptions, RunSpec, SpecParts};
-use retryscope_core::model::SimDuration;
+use retryscope_core::internal::spec::{PinOptions, RunSpec};
 use retryscope_core::model::strategy::{Attempts, KeySource, OnExhausted, Verify};
+use retryscope_core::model::{Scenario, SimDuration};
 
 use crate::explain::wording;
 use crate::keys::step::StepDirection;
@@ -146,14 +146,14 @@ impl FixSetting {
     /// The run with the value that has this index. That run may be invalid.
     pub(crate) fn run_with_value_at(self, challenge: &ChallengeSpec, run: &RunSpec, index: usize) -> Option<RunSpec> {
         let value = self.values(challenge, run).into_iter().nth(index)?;
-        Some(run.edited(|parts| {
+        Some(run.edited(|scenario| {
             if self == Self::Key {
                 // Setting a key can modify `drift.key_follows`, which says whether the key changes with the arguments.
                 // Restore the challenge's drift first, so that the result does not depend on which keys the player
                 // tried before.
-                parts.base_scenario.strategy.drift.clone_from(&challenge.spec().base_scenario().strategy.drift);
+                scenario.strategy.drift.clone_from(&challenge.spec().base_scenario().strategy.drift);
             }
-            value.apply_to(parts);
+            value.apply_to(scenario);
         }))
     }
 }
@@ -170,24 +170,24 @@ fn lifetimes(challenge: &ChallengeSpec, current: &RunSpec) -> Vec<SettingValue> 
 }
 
 impl SettingValue {
-    fn apply_to(self, parts: &mut SpecParts) {
+    fn apply_to(self, scenario: &mut Scenario) {
         match self {
-            Self::Key(key) => parts.base_scenario.strategy.set_key(key),
-            Self::HashedKey => parts.base_scenario.strategy.key = KeySource::Hashed,
-            Self::PinnedKey => parts.pin_key(),
+            Self::Key(key) => scenario.strategy.set_key(key),
+            Self::HashedKey => scenario.strategy.key = KeySource::Hashed,
+            Self::PinnedKey => scenario.pin_key(),
             Self::SendOnce => {
-                parts.pin_key();
-                Self::KeyLifetime(SimDuration::ZERO).apply_to(parts);
+                scenario.pin_key();
+                Self::KeyLifetime(SimDuration::ZERO).apply_to(scenario);
             }
             Self::LifetimeUnavailable => {}
             Self::KeyLifetime(key_lifetime) => {
-                if let KeySource::Pinned(pin) = &mut parts.base_scenario.strategy.key {
+                if let KeySource::Pinned(pin) = &mut scenario.strategy.key {
                     pin.key_lifetime = key_lifetime;
                 }
             }
-            Self::Lookup(verify) => parts.base_scenario.strategy.verify = verify,
-            Self::Attempts(attempts) => parts.base_scenario.strategy.max_attempts = attempts,
-            Self::Exhausted(report) => parts.base_scenario.strategy.on_exhausted = report,
+            Self::Lookup(verify) => scenario.strategy.verify = verify,
+            Self::Attempts(attempts) => scenario.strategy.max_attempts = attempts,
+            Self::Exhausted(report) => scenario.strategy.on_exhausted = report,
         }
     }
 

@@ -21,7 +21,6 @@ use ratatui::text::Line;
 use retryscope_core::challenge::{Challenge, Kind};
 use retryscope_core::internal::challenge::{ChallengeSpec, Exclusion};
 use retryscope_core::internal::recipe;
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::model::Text;
 use retryscope_core::model::number::counted;
 use retryscope_core::model::text::width;

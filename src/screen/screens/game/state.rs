@@ -4,7 +4,6 @@
 
 use retryscope_core::internal::challenge::{Game, Move, Trick};
 use retryscope_core::internal::recipe::fix::{self, RunFix};
-use retryscope_core::internal::spec::HasSpec as _;
 
 #[derive(Debug)]
 pub(crate) struct GameState {

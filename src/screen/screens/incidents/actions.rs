@@ -1,7 +1,5 @@
 //! Actions in the list of incidents, or [cases](super::state).
 
-use retryscope_core::internal::spec::HasSpec as _;
-
 use super::state::Cases;
 use crate::keys::Action;
 use crate::screens::reply::ScreenReply;

@@ -1,7 +1,6 @@
 //! Actions on the "What if" screen. It starts with a `list` of questions, such as "What if the agent restarts?" Tab
 //! replaces that with `faults`: the other things that could happen to one message, such as arriving late.
 
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::what_if::WhatIfQuestion;
 use retryscope_core::model::Time;
 

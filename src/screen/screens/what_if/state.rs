@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::circumstance::Rewording;
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::what_if::{NoRunReason, RunChange, WhatIfQuestion};
 use retryscope_core::sim::Simulator;
 use retryscope_core::trace::Trace;
@@ -99,7 +99,7 @@ fn original_with_same_task(variation: &Variation, original: &Trace) -> Option<Ar
     if *task == original.scenario().task {
         return None;
     }
-    let run = original.spec().edited(|parts| parts.base_scenario.task = task.clone()).simulate().ok()?;
+    let run = original.spec().edited(|scenario| scenario.task = task.clone()).simulate().ok()?;
     let has_same_outcomes = run.kinds() == original.kinds();
     has_same_outcomes.then(|| Arc::new(run))
 }

@@ -14,7 +14,6 @@ use std::ops::Range;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::steps::{self, HarnessStep, StepKind};
 use retryscope_core::model::Time;
 use retryscope_core::trace::{EventKind, Report, Trace};

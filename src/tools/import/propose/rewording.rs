@@ -5,7 +5,7 @@
 //!
 //! Only free text counts, because a call with a new recipient is another operation.
 
-use retryscope_core::internal::spec::{RunSpec, changes_only_prose};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::contract::Mismatch;
 use retryscope_core::model::number::WholeNumber;
 use retryscope_core::model::strategy::Drift;
@@ -67,7 +67,7 @@ fn is_reworded(name: &str, first: &Value, retry: &Value) -> bool {
         return false;
     }
     // A remark, such as a `reason`, may be a single word. A `title` or a `body` must read as prose in either call.
-    let is_prose = |text: &Value| changes_only_prose(&drift(2, Map::from_iter([(name.to_owned(), text.clone())])));
+    let is_prose = |text: &Value| drift(2, Map::from_iter([(name.to_owned(), text.clone())])).changes_only_prose();
     fields::is_free_text(name) || is_prose(first) || is_prose(retry)
 }
 

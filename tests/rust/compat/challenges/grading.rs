@@ -56,7 +56,7 @@ fn with_plan(challenge: &Challenge, plan: &str) -> Scenario {
 
 fn with_every_circumstance(challenge: &Challenge) -> RunSpec {
     let challenge = with_rules(challenge);
-    challenge.initial_run().edited(|parts| parts.circumstances = challenge.possible_circumstances())
+    challenge.initial_run().edited(|scenario| scenario.circumstances = challenge.possible_circumstances())
 }
 
 fn judge_plan(challenge: &Challenge, plan: &str) -> Option<Grade> {
@@ -67,9 +67,7 @@ fn judge_hashed(challenge: &Challenge) -> Grade {
     let challenge = with_rules(challenge);
     challenge
         .judge_fix_or_claim(
-            &challenge
-                .initial_run()
-                .edited(|parts| parts.base_scenario.strategy = Strategy::hashed_key_preset().clone()),
+            &challenge.initial_run().edited(|scenario| scenario.strategy = Strategy::hashed_key_preset().clone()),
         )
         .grade
 }

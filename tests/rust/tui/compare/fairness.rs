@@ -2,7 +2,6 @@
 
 use proptest::prelude::*;
 use retryscope::model::SimDuration;
-use retryscope_core::internal::spec::HasSpec as _;
 use serde_json::json;
 
 use crate::support::generators::{any_spec, times};

@@ -6,7 +6,6 @@ use retryscope::lesson::{Talk, from_str, full_text, quizzes};
 use retryscope::model::{Scenario, Task};
 use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::lesson::quiz_about;
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::lesson::state::LessonState;
 use retryscope_screen::internal::terminal::notes_window;

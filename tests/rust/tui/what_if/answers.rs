@@ -3,7 +3,6 @@
 use proptest::prelude::*;
 use retryscope::model::{AgentId, SimDuration};
 use retryscope::trace::{EventKind, Message, Payload, Report, Response, Trace};
-use retryscope_core::internal::spec::HasSpec as _;
 use retryscope_core::internal::what_if::WhatIfQuestion;
 use retryscope_screen::internal::app::App;
 

@@ -5,7 +5,7 @@ use retryscope::model::strategy::KeySource;
 use retryscope::model::{Scenario, Strategy, Text};
 use retryscope::trace::{EventKind, Trace};
 use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::lesson::state::PageKind;
 use retryscope_screen::internal::theme::Appearance;
@@ -123,9 +123,9 @@ fn a_rewording_goes_by_the_fields_of_a_strategy_and_not_by_its_name() {
         [(pinned, "hashed-key", 1), (Strategy::hashed_key_preset().clone(), "pinned-intent-key", 2)]
     {
         strategy.name = Text::new(name);
-        let reworded = lost_response.edited(|parts| {
-            parts.base_scenario.strategy = strategy;
-            parts.add_circumstance(CircumstanceKind::Rewording.with_default_options(&parts.base_scenario));
+        let reworded = lost_response.edited(|scenario| {
+            scenario.strategy = strategy;
+            scenario.add_circumstance(CircumstanceKind::Rewording.with_default_options(scenario));
         });
         assert_eq!(open_spec(&reworded).trace().ledger().len(), charges, "{name}");
     }

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use retryscope::model::strategy::KeySource;
 use retryscope::model::{Fault, Scenario, Strategy, Time, gallery};
 use retryscope::trace::{Report, Trace};
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::internal::app::{App, Screen};
 use retryscope_screen::internal::lesson::state::PageKind;
 use retryscope_screen::internal::theme::Appearance;
@@ -55,13 +55,7 @@ fn columns() -> [RunSpec; 5] {
     let first = RunSpec::from_scenario(Scenario::presets().next().expect("a run"));
     let [naive, verify, new_key, pinned] =
         Strategy::presets().map(|strategy| first.with_strategy_adding_record(&strategy));
-    [
-        naive,
-        verify,
-        new_key,
-        first.edited(|parts| parts.base_scenario.strategy = Strategy::hashed_key_preset().clone()),
-        pinned,
-    ]
+    [naive, verify, new_key, first.edited(|scenario| scenario.strategy = Strategy::hashed_key_preset().clone()), pinned]
 }
 
 #[test]

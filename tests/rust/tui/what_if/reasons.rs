@@ -1,12 +1,11 @@
 //! A reason credits a key, a retry or a restart only if the run without it ends otherwise.
 
 use proptest::prelude::*;
-use retryscope::model::AgentId;
 use retryscope::model::contract::Keys;
 use retryscope::model::strategy::Attempts;
+use retryscope::model::{AgentId, Scenario};
 use retryscope::trace::{EventKind, Trace};
 use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::spec::{HasSpec as _, SpecParts};
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::theme::Appearance;
@@ -25,18 +24,18 @@ fn effects(run: &Trace) -> usize {
     run.ledger().iter().filter(|effect| effect.task == operation).count()
 }
 
-fn effects_after(run: &Trace, change: impl FnOnce(&mut SpecParts)) -> usize {
+fn effects_after(run: &Trace, change: impl FnOnce(&mut Scenario)) -> usize {
     effects(&run.spec().edited(change).simulate().expect("a short run"))
 }
 
 fn key_helps(_: &Trace, run: &Trace) -> bool {
-    effects_after(run, |parts| parts.base_scenario.contract.keys = Keys::Ignored) > effects(run)
+    effects_after(run, |scenario| scenario.contract.keys = Keys::Ignored) > effects(run)
 }
 
 fn retry_acts(_: &Trace, run: &Trace) -> bool {
-    let send_once = |parts: &mut SpecParts| {
-        let others = parts.base_scenario.others.iter_mut().filter_map(|other| other.strategy.as_mut());
-        for strategy in others.chain([&mut parts.base_scenario.strategy]) {
+    let send_once = |scenario: &mut Scenario| {
+        let others = scenario.others.iter_mut().filter_map(|other| other.strategy.as_mut());
+        for strategy in others.chain([&mut scenario.strategy]) {
             strategy.max_attempts = Attempts::new(1);
             strategy.transport = None;
         }
@@ -45,7 +44,8 @@ fn retry_acts(_: &Trace, run: &Trace) -> bool {
 }
 
 fn restart_harms(_: &Trace, run: &Trace) -> bool {
-    let without = |parts: &mut SpecParts| parts.circumstances.retain(|one| one.kind() != CircumstanceKind::Restart);
+    let without =
+        |scenario: &mut Scenario| scenario.circumstances.retain(|one| one.kind() != CircumstanceKind::Restart);
     effects_after(run, without) < effects(run)
 }
 

@@ -12,7 +12,7 @@ use retryscope::model::fault::{MessageDelivery, RequestDelivery, ServiceOutcome}
 use retryscope::model::{Fault, Scenario, Strategy, gallery};
 use retryscope::trace::{EventKind, Message, Payload, Refusal, Response, Trace};
 use retryscope_core::internal::assumption::{self, AssumptionKind};
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::app::draw::caption_text;
 use retryscope_screen::internal::screens::why::state::Why;
@@ -333,8 +333,8 @@ fn duplicate_count(run: &Trace) -> usize {
 fn fault_adds_duplicate(run: &Trace, request: &Message) -> bool {
     let Payload::Request { call, .. } = request.payload else { panic!("not a request") };
     (0..4).any(|part| {
-        let changed = run.spec().with_circumstances_inlined().edited(|parts| {
-            let plan = &mut parts.base_scenario.fault.plan;
+        let changed = run.spec().with_circumstances_inlined().edited(|scenario| {
+            let plan = &mut scenario.fault.plan;
             match (part, plan.calls.iter_mut().find(|fault| fault.call.get() == call)) {
                 (0, Some(fault)) => fault.request = RequestDelivery::default(),
                 (1, Some(fault)) => fault.service = ServiceOutcome::default(),

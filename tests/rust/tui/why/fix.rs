@@ -9,7 +9,7 @@ use retryscope::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strat
 use retryscope::trace::{Event, EventKind, OutcomeKind, Refusal};
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::recipe::fix::{self, Changes, StepRole};
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::internal::app::draw::caption_text;
 use serde_json::{Value, json};
 

@@ -11,7 +11,7 @@ use retryscope::model::Text;
 use retryscope::report::check::CheckResult;
 use retryscope::trace::{OutcomeKind, Trace};
 use retryscope_core::internal::report::{ReportLength, check_advice};
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::internal::screens::why::state::Why;
 use serde_json::{Value, json};
 

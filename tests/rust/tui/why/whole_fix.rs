@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use retryscope::model::SimDuration;
 use retryscope::trace::Trace;
 use retryscope_core::internal::recipe::fix::{self, Changes, StepRole};
-use retryscope_core::internal::spec::{HasSpec as _, RunSpec};
+use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::internal::screens::why::state::Why;
 use serde_json::{Value, json};
 

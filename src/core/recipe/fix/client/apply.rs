@@ -1,75 +1,75 @@
-//! Makes a [`ClientChange`] in the editable [`SpecParts`] of a run, so that the advice can be simulated.
+//! Makes a [`ClientChange`] in a scenario, so that the advice can be simulated.
 //!
 //! The recipe defines [lifetime and escalate](crate::recipe#terms).
 
 use super::ClientChange;
-use crate::model::spec::{PinOptions, SpecParts};
+use crate::model::spec::PinOptions;
 use crate::model::strategy::{Attempts, KeySource, OnExhausted, Reaction, SuccessCache, Survival, Verify};
 use crate::model::wording::drift_changes_operation;
-use crate::model::{SimDuration, Strategy, Task};
+use crate::model::{Scenario, SimDuration, Strategy, Task};
 use crate::recipe::fix::person;
 
 impl ClientChange {
     /// Makes this change for every agent that has the defect which it corrects. Other agents stay as they are.
-    pub(crate) fn apply(self, parts: &mut SpecParts) {
+    pub(crate) fn apply(self, scenario: &mut Scenario) {
         match self {
-            Self::PinKey(lifetime) => pin_keys(parts, lifetime),
-            Self::SendOnce => send_once(parts),
+            Self::PinKey(lifetime) => pin_keys(scenario, lifetime),
+            Self::SendOnce => send_once(scenario),
             Self::ShortenKeyLifetime(lifetime) => {
-                change_pin_options(parts, |pin| pin.key_lifetime = pin.key_lifetime.min(lifetime));
+                change_pin_options(scenario, |pin| pin.key_lifetime = pin.key_lifetime.min(lifetime));
             }
-            Self::TreatRewordingAsRetry => treat_rewording_as_retry(parts),
-            Self::KeepArguments => keep_arguments(parts),
-            Self::LetPersonWait(wait) => person::lengthen_wait(parts, wait),
+            Self::TreatRewordingAsRetry => treat_rewording_as_retry(scenario),
+            Self::KeepArguments => keep_arguments(scenario),
+            Self::LetPersonWait(wait) => person::lengthen_wait(scenario, wait),
             Self::RaiseTimeout(timeout) => {
-                parts.change_strategies(|strategy| strategy.timeout = strategy.timeout.max(timeout));
+                scenario.change_strategies(|strategy| strategy.timeout = strategy.timeout.max(timeout));
             }
-            Self::TurnOffSdkRetries => parts.change_strategies(|strategy| strategy.transport = None),
-            Self::MoveSdkRetriesToHarness => parts.change_strategies(move_sdk_retries),
-            Self::DropArgumentCache => parts.change_strategies(|strategy| {
+            Self::TurnOffSdkRetries => scenario.change_strategies(|strategy| strategy.transport = None),
+            Self::MoveSdkRetriesToHarness => scenario.change_strategies(move_sdk_retries),
+            Self::DropArgumentCache => scenario.change_strategies(|strategy| {
                 if strategy.memo == SuccessCache::ByArguments {
                     strategy.memo = SuccessCache::None;
                 }
             }),
-            Self::DropLookupByArguments => parts.change_strategies(|strategy| {
+            Self::DropLookupByArguments => scenario.change_strategies(|strategy| {
                 let looks_up_by_arguments = strategy.verify.looks_alike();
                 if looks_up_by_arguments {
                     drop_lookup(strategy);
                 }
             }),
-            Self::DropLookupByKey => parts.change_strategies(|strategy| {
+            Self::DropLookupByKey => scenario.change_strategies(|strategy| {
                 if strategy.verify == Verify::ByKey {
                     drop_lookup(strategy);
                 }
             }),
-            Self::StopGuessing(correction) => parts.change_strategies(|strategy| correction.apply(strategy)),
-            Self::EscalateFailedLookup => parts.change_strategies(|strategy| {
+            Self::StopGuessing(correction) => scenario.change_strategies(|strategy| correction.apply(strategy)),
+            Self::EscalateFailedLookup => scenario.change_strategies(|strategy| {
                 let guesses_after_failed_lookup =
                     matches!(strategy.on_unverified, Reaction::Fail | Reaction::Completed);
                 if strategy.verify == Verify::ByKey && guesses_after_failed_lookup {
                     strategy.on_unverified = Reaction::Escalate;
                 }
             }),
-            Self::StopRetryingRefusal => parts.change_strategies(|strategy| {
+            Self::StopRetryingRefusal => scenario.change_strategies(|strategy| {
                 if strategy.on_refused == Reaction::Retry {
                     strategy.on_refused = Reaction::Fail;
                 }
             }),
-            Self::ReportRefusalAsFailed => parts.change_strategies(|strategy| {
+            Self::ReportRefusalAsFailed => scenario.change_strategies(|strategy| {
                 if strategy.on_refused == Reaction::Completed {
                     strategy.on_refused = Reaction::Fail;
                 }
             }),
             Self::EscalateAfterLastAttempt => {
-                parts.change_strategies(|strategy| strategy.on_exhausted = OnExhausted::Escalate);
+                scenario.change_strategies(|strategy| strategy.on_exhausted = OnExhausted::Escalate);
             }
         }
     }
 }
 
-fn pin_keys(parts: &mut SpecParts, key_lifetime: SimDuration) {
-    let recommended_pin = PinOptions { key_lifetime, ..PinOptions::recommended_for(parts) };
-    parts.change_strategies(|strategy| {
+fn pin_keys(scenario: &mut Scenario, key_lifetime: SimDuration) {
+    let recommended_pin = PinOptions { key_lifetime, ..PinOptions::recommended_for(scenario) };
+    scenario.change_strategies(|strategy| {
         if strategy.key.pin_options().is_none() {
             pin_key(strategy, &recommended_pin);
         }
@@ -78,9 +78,9 @@ fn pin_keys(parts: &mut SpecParts, key_lifetime: SimDuration) {
 
 /// A client without a pinned key gets one, sends once, and then asks a person. A client that already has a pinned key
 /// changes only the key's lifetime.
-fn send_once(parts: &mut SpecParts) {
-    let recommended_pin = PinOptions::recommended_for(parts);
-    parts.change_strategies(|strategy| {
+fn send_once(scenario: &mut Scenario) {
+    let recommended_pin = PinOptions::recommended_for(scenario);
+    scenario.change_strategies(|strategy| {
         if strategy.key.pin_options().is_none() {
             pin_key(strategy, &recommended_pin);
             strategy.on_exhausted = OnExhausted::Escalate;
@@ -113,8 +113,8 @@ fn pin_key(strategy: &mut Strategy, pin: &PinOptions) {
 }
 
 /// Raises a lifetime of zero to `period`.
-pub(crate) fn allow_resends(parts: &mut SpecParts, period: SimDuration) {
-    change_pin_options(parts, |pin| {
+pub(crate) fn allow_resends(scenario: &mut Scenario, period: SimDuration) {
+    change_pin_options(scenario, |pin| {
         if pin.sends_once() {
             pin.key_lifetime = period;
         }
@@ -136,8 +136,8 @@ fn move_sdk_retries(strategy: &mut Strategy) {
     }
 }
 
-fn change_pin_options(parts: &mut SpecParts, change: impl Fn(&mut PinOptions)) {
-    parts.change_strategies(|strategy| {
+fn change_pin_options(scenario: &mut Scenario, change: impl Fn(&mut PinOptions)) {
+    scenario.change_strategies(|strategy| {
         if let KeySource::Pinned(pin) = &mut strategy.key {
             change(pin);
         }
@@ -153,9 +153,9 @@ fn drop_lookup(strategy: &mut Strategy) {
 
 /// Removes each value of a strategy's `drift` that [changes the operation](drift_changes_operation), such as another
 /// amount or recipient. A mere rewording stays.
-fn keep_arguments(parts: &mut SpecParts) {
-    let tasks: Vec<Task> = parts.base_scenario.tasks().into_iter().cloned().collect();
-    parts.change_strategies(|strategy| {
+fn keep_arguments(scenario: &mut Scenario) {
+    let tasks: Vec<Task> = scenario.tasks().into_iter().cloned().collect();
+    scenario.change_strategies(|strategy| {
         let Some(drift) = &mut strategy.drift else { return };
         if drift.args.is_empty() {
             // Any edit makes this fix appear in the advice, so leave a drift that was already empty as it is.
@@ -174,16 +174,16 @@ fn keep_arguments(parts: &mut SpecParts) {
 /// Suppose that the first call charges $49 for "March invoice", and that the user has made every argument material. The
 /// model retries with "Invoice for March", so the harness asks a person instead of resending. After the fix, the
 /// customer and the amount are still material, but the description is not.
-fn treat_rewording_as_retry(parts: &mut SpecParts) {
-    let Some(rewording) = parts.rewording() else { return };
+fn treat_rewording_as_retry(scenario: &mut Scenario) {
+    let Some(rewording) = scenario.rewording() else { return };
 
     // Find the arguments that are mere wording. Suppose that the retry changes `description` and `amount`. The recipe
     // calls `amount` material, so only `description` is wording.
-    let recipe_options = PinOptions::recommended_for(parts);
+    let recipe_options = PinOptions::recommended_for(scenario);
     let wording_arguments: Vec<String> =
         rewording.retry_arguments().keys().filter(|name| !recipe_options.is_material(name)).cloned().collect();
 
-    change_pin_options(parts, |user_options| {
+    change_pin_options(scenario, |user_options| {
         let treats_wording_as_material = wording_arguments.iter().any(|name| user_options.is_material(name));
         if treats_wording_as_material {
             match &mut user_options.material {

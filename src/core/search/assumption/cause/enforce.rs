@@ -3,12 +3,12 @@
 //! For example, "every retry arrives while the service still has its key" holds once the service keeps keys forever.
 //! If that change makes a duplicate disappear, the report blames the assumption.
 
-use crate::model::Strategy;
 use crate::model::circumstance::CircumstanceKind;
 use crate::model::contract::{InProgress, KeyRecording, Retention};
 use crate::model::fault::{MessageDelivery, RequestDelivery, ServiceOutcome};
-use crate::model::spec::{PinOptions, SpecParts};
+use crate::model::spec::PinOptions;
 use crate::model::strategy::{Drift, KeySource, OnExhausted, Reaction, SuccessCache, Verify};
+use crate::model::{Scenario, Strategy};
 use crate::search::assumption::AssumptionKind;
 
 impl AssumptionKind {
@@ -18,18 +18,18 @@ impl AssumptionKind {
     /// The circumstances must already be applied to the scenario, so that `second-worker`, for example, is an agent in
     /// `others`.
     #[expect(clippy::match_same_arms, reason = "each arm has its own reason")]
-    pub(super) fn enforce(self, parts: &mut SpecParts) {
+    pub(super) fn enforce(self, scenario: &mut Scenario) {
         match self {
             // `SameArguments`: "A retry has the first call's arguments."
             // `ChangeIntended`: "If a retry asks for $99 instead of $49, the user really wants $99."
             // Both hold if no retry changes an argument.
             Self::SameArguments | Self::ChangeIntended => {
-                remove_circumstance(parts, CircumstanceKind::Rewording);
-                parts.change_strategies(|strategy| strategy.drift = None);
+                remove_circumstance(scenario, CircumstanceKind::Rewording);
+                scenario.change_strategies(|strategy| strategy.drift = None);
             }
             // "No other operation has the same arguments." Remove everything that could mistake such an operation for a
             // retry: the lookup, the cache of successes, and a key that hashes only the arguments.
-            Self::UniqueArguments => parts.change_strategies(|strategy| {
+            Self::UniqueArguments => scenario.change_strategies(|strategy| {
                 strategy.verify = Verify::None;
                 strategy.memo = SuccessCache::None;
                 if strategy.key == KeySource::Hashed {
@@ -39,10 +39,10 @@ impl AssumptionKind {
             }),
             // "If the agent reports completed without having seen a success, the operation has taken effect."
             Self::CompletedIsTrue => {
-                parts.change_strategies(|strategy| report_unknown_instead(strategy, Reaction::Completed));
+                scenario.change_strategies(|strategy| report_unknown_instead(strategy, Reaction::Completed));
             }
             // "If the agent reports failed, nothing has taken effect."
-            Self::FailedIsTrue => parts.change_strategies(|strategy| {
+            Self::FailedIsTrue => scenario.change_strategies(|strategy| {
                 // Leave the reaction to a rejection (`on_refused`) unchanged. If the service rejects a reworded retry,
                 // the false "failed" should be blamed only on the rewording (`SameArguments`).
                 let on_refused = strategy.on_refused;
@@ -55,11 +55,10 @@ impl AssumptionKind {
                 // harness sees only the last error, and concludes that nothing was charged. A connection that is reset
                 // allows no such conclusion, so replace each refused connection with a reset.
                 // A harness that sends once draws the same conclusion from a 429, but not from a 503.
-                let trusts_429 = parts
-                    .base_scenario
+                let trusts_429 = scenario
                     .strategies()
                     .any(|strategy| strategy.key.pin_options().is_some_and(PinOptions::sends_once));
-                for fault in &mut parts.base_scenario.fault.plan.calls {
+                for fault in &mut scenario.fault.plan.calls {
                     if fault.request == RequestDelivery::Refused {
                         fault.request = RequestDelivery::Once(MessageDelivery::Reset);
                     }
@@ -70,20 +69,20 @@ impl AssumptionKind {
             }
             // "No other worker runs the operation after a report of failed", and "all workers make their keys in the
             // same way". With a single worker, both are true.
-            Self::FailedIsFinal | Self::OneKeySource => remove_second_workers(parts),
+            Self::FailedIsFinal | Self::OneKeySource => remove_second_workers(scenario),
             // "Every request ends before a person looks in the ledger."
-            Self::PersonWaits => remove_circumstance(parts, CircumstanceKind::PersonDecides),
+            Self::PersonWaits => remove_circumstance(scenario, CircumstanceKind::PersonDecides),
             // "A request arrives before its key expires."
-            Self::RequestTime | Self::KeyRetention => parts.base_scenario.contract.retention = Retention::Forever,
+            Self::RequestTime | Self::KeyRetention => scenario.contract.retention = Retention::Forever,
             // "Two requests with one key never run at the same time."
             Self::NoOverlap => {
-                parts.base_scenario.contract.in_progress = InProgress::Conflict;
-                parts.base_scenario.contract.lock = Retention::Forever;
+                scenario.contract.in_progress = InProgress::Conflict;
+                scenario.contract.lock = Retention::Forever;
             }
             // "The service's work never outlasts its lock on the key."
-            Self::LockHolds => parts.base_scenario.contract.lock = Retention::Forever,
+            Self::LockHolds => scenario.contract.lock = Retention::Forever,
             // "The service never crashes or fails between storing the key and the effect." So store them together.
-            Self::NoServiceCrash => parts.base_scenario.contract.recorded = KeyRecording::WithEffect,
+            Self::NoServiceCrash => scenario.contract.recorded = KeyRecording::WithEffect,
             // `NoHiddenEffect`: "A request without a clear response had no effect."
             // `StartedOnce`: "No restart or second worker starts the operation again."
             // `NoCopies`: "The network never delivers a request twice."
@@ -96,13 +95,12 @@ impl AssumptionKind {
     }
 }
 
-fn remove_circumstance(parts: &mut SpecParts, kind: CircumstanceKind) {
-    parts.circumstances.retain(|circumstance| circumstance.kind() != kind);
+fn remove_circumstance(scenario: &mut Scenario, kind: CircumstanceKind) {
+    scenario.circumstances.retain(|circumstance| circumstance.kind() != kind);
 }
 
 /// Ensures that no two agents work on the same task.
-fn remove_second_workers(parts: &mut SpecParts) {
-    let scenario = &mut parts.base_scenario;
+fn remove_second_workers(scenario: &mut Scenario) {
     let agent_count = 1 + scenario.others.len();
     let agents_share_task = scenario.tasks().len() < agent_count;
     if agents_share_task {

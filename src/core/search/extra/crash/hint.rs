@@ -69,8 +69,8 @@ fn harmless_crash_time(file: &RunSpec, agent: AgentId, crash: &Crash) -> Option<
 
 /// The file with this crash in the strategy that the agent uses, which may be the first agent's.
 fn with_pasted_crash(file: &RunSpec, agent: AgentId, crash: Crash) -> RunSpec {
-    file.edited(|parts| {
-        let Scenario { strategy: first, others, .. } = &mut parts.base_scenario;
+    file.edited(|scenario| {
+        let Scenario { strategy: first, others, .. } = scenario;
         let own = agent.index().checked_sub(1).and_then(|index| others.get_mut(index)?.strategy.as_mut());
         own.unwrap_or(first).crash = Some(crash);
     })

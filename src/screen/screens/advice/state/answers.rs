@@ -71,10 +71,10 @@ impl AdviceState {
 
         // A circumstance such as `key-expires` would override the new contract. So turn it into a setting of the old
         // contract first, which is then replaced.
-        let new_run = self.own_answers().with_circumstances_inlined().edited(|parts| {
-            parts.base_scenario.contract.clone_from(next);
+        let new_run = self.own_answers().with_circumstances_inlined().edited(|scenario| {
+            scenario.contract.clone_from(next);
             if self.may_replace_task() {
-                parts.base_scenario.task = default_task(next);
+                scenario.task = default_task(next);
             }
         });
 
@@ -102,9 +102,9 @@ impl AdviceState {
     pub(super) fn set_answers(&mut self, new_run: &RunSpec) {
         // The user may change an answer about the service and then change it back. The answers then describe the
         // selected contract again, so restore its name.
-        let new_run = new_run.edited(|parts| {
-            if advise::is_same_service(&parts.base_scenario.contract, &self.chosen_contract) {
-                parts.base_scenario.contract.name.clone_from(&self.chosen_contract.name);
+        let new_run = new_run.edited(|scenario| {
+            if advise::is_same_service(&scenario.contract, &self.chosen_contract) {
+                scenario.contract.name.clone_from(&self.chosen_contract.name);
             }
         });
 

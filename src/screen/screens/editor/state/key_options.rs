@@ -3,7 +3,8 @@
 //! The schema offers both fields for every strategy, so this module corrects the editor's rows and its
 //! [document](super::document).
 
-use retryscope_core::internal::spec::{RunSpec, SpecParts};
+use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::Scenario;
 use serde_json::{Value, json};
 
 use super::form::{Row, RowKind, yes_or_no};
@@ -17,7 +18,7 @@ pub(super) fn update_after_edit(document: &mut Value, before: &RunSpec) {
     let was_pinned = before.key_source().pin_options().is_some();
     if strategy["key"] == "pinned" && !was_pinned {
         // Pin the key in a copy of the old run, only to learn the suggested material arguments, such as `amountCents`.
-        let pinned = before.edited(SpecParts::pin_key);
+        let pinned = before.edited(Scenario::pin_key);
         strategy["material"] = json!(pinned.key_source().pin_options().and_then(|pin| pin.material.as_ref()));
     }
 

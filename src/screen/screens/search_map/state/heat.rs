@@ -98,7 +98,7 @@ impl HeatMap {
         self.cursor = selected_cell.or(current_cell(&map)).unwrap_or(bottom_left);
 
         self.task.start_with(spawner, Some(map.clone()), move |publisher| {
-            while compute_next_cells(&spec, &mut map) {
+            while compute_next_cells(&mut map) {
                 let is_still_wanted = publisher.publish(map.clone(), map.progress());
                 if !is_still_wanted {
                     break;
@@ -158,17 +158,12 @@ impl HeatMap {
         Some(if is_current_run { map.base.clone() } else { map.scenario(column, row) })
     }
 
-    /// [`Self::scenario_at_cursor`] with the kinds of keys and the circumstances, which a scenario lacks. They come
-    /// from `current`, which must be the run from which the map was computed.
+    /// The run under the cursor. `current` is the run from which the map was computed.
     pub(crate) fn spec_at_cursor(&self, current: &RunSpec) -> Option<RunSpec> {
         let inlined = current.with_circumstances_inlined();
         let chosen = self.scenario_at_cursor()?;
         // On the current run's own cell, return that run with its circumstances still listed, and not inlined.
-        Some(if chosen == *inlined.base_scenario() {
-            current.clone()
-        } else {
-            inlined.edited(|parts| parts.base_scenario = chosen)
-        })
+        Some(if chosen == *inlined.base_scenario() { current.clone() } else { RunSpec::from_scenario(chosen) })
     }
 
     /// Cycles the parameter of the x (0) or y (1) axis, skipping the other axis's and any that do not apply.
@@ -208,18 +203,18 @@ fn applies(parameter: &Parameter, scenario: &Scenario) -> bool {
 }
 
 /// Computes the next cells, and returns whether any remain.
-fn compute_next_cells(spec: &RunSpec, map: &mut Map) -> bool {
+fn compute_next_cells(map: &mut Map) -> bool {
     let first_new = map.cells.len();
     let earlier_counts = map.counts;
-    let has_more = spec.advance_map(map, CHUNK_CELLS);
+    let has_more = map.advance(CHUNK_CELLS);
 
     for index in first_new..map.cells.len() {
-        if has_caveat(spec, map, index) {
+        if has_caveat(map, index) {
             map.cells[index] = None;
         }
     }
 
-    // `advance_map` also counted the cells that are now blank, so count the new cells again.
+    // `advance` also counted the cells that are now blank, so count the new cells again.
     map.counts = earlier_counts;
     for cell in map.cells[first_new..].iter().flatten() {
         map.counts.add(cell.kind);
@@ -227,7 +222,7 @@ fn compute_next_cells(spec: &RunSpec, map: &mut Map) -> bool {
     has_more
 }
 
-fn has_caveat(spec: &RunSpec, map: &Map, index: usize) -> bool {
+fn has_caveat(map: &Map, index: usize) -> bool {
     let Some(cell) = map.cells[index] else { return false };
     // A run with a false report already shows as wrong and has no caveat, so it need not be simulated again.
     if !cell.kind.is_honest() {
@@ -235,7 +230,7 @@ fn has_caveat(spec: &RunSpec, map: &Map, index: usize) -> bool {
     }
 
     let columns = map.x.values.len();
-    let cell_spec = spec.edited(|parts| parts.base_scenario = map.scenario(index % columns, index / columns));
+    let cell_spec = RunSpec::from_scenario(map.scenario(index % columns, index / columns));
     cell_spec.simulate().is_ok_and(|run| caveat::of_run(&run).is_some())
 }
 

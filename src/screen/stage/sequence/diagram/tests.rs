@@ -20,7 +20,6 @@
 //! | `Diagram::fitted` | Both steps, with the best spacing for a height. Of such a long run, only a part. |
 
 use proptest::prelude::*;
-use retryscope_core::internal::spec::{HasSpec as _, SpecParts};
 use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::{Contract, Scenario, Strategy as RetryStrategy};
 use retryscope_core::sim::simulate;
@@ -197,7 +196,7 @@ proptest! {
         //     ...
         //     harness resends the saved call   a resend: `is_new` is false
         //       acme  $49  "March invoice"     the saved arguments, which have no row of their own
-        let trace = trace.spec().edited(SpecParts::pin_key).simulate().unwrap();
+        let trace = trace.spec().edited(Scenario::pin_key).simulate().unwrap();
         let mut box_count = 0;
         let options = RowOptions { scripted_calls: 2, draws_record_box: true, ..RowOptions::default() };
         for diagram in diagrams_of(LayoutInput { options, ..input(&trace) }) {
