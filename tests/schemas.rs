@@ -3,8 +3,8 @@
 //! This is a program of its own, because it needs the core's feature `schema`. With that feature, a plain `cargo test`
 //! could not reuse the crates that `cargo run` has built. `cargo thorough` runs it.
 
+use retryscope::challenge::Challenge;
 use retryscope::model::Scenario;
-use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::lesson;
 use retryscope_core::internal::spec::schema_of_file;
 
@@ -12,7 +12,7 @@ use retryscope_core::internal::spec::schema_of_file;
 fn the_shipped_schemas_are_current() {
     for (name, schema) in [
         ("scenario", schema_of_file::<Scenario>()),
-        ("challenge", ChallengeSpec::schema()),
+        ("challenge", Challenge::schema()),
         ("lesson", lesson::derive_schema()),
     ] {
         let now = serde_json::to_string_pretty(&schema).unwrap() + "\n";

@@ -10,7 +10,7 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
-use retryscope_core::internal::challenge::ChallengeSpec;
+use retryscope_core::challenge::Challenge;
 use retryscope_core::internal::json::with_schema_hints;
 use retryscope_core::internal::lesson::ineffective_marks;
 use retryscope_core::internal::spec::RunSpec;
@@ -123,8 +123,8 @@ pub fn record_from(file: &Path, lines: impl BufRead) -> Result<Trace, String> {
     })
 }
 
-pub(super) fn read_challenge_spec(file: &Path) -> Result<ChallengeSpec, String> {
-    ChallengeSpec::from_json(&text(file)?).map_err(|errors| describe_errors(Kind::Challenge, file, errors))
+pub(super) fn read_challenge_spec(file: &Path) -> Result<Challenge, String> {
+    Challenge::from_json(&text(file)?).map_err(|errors| describe_errors(Kind::Challenge, file, errors))
 }
 
 /// Loads a lesson file or the built-in lesson. `short` skips the optional chapters.

@@ -45,7 +45,7 @@ pub mod challenge {
     pub use crate::challenge::rules::Exclusion;
     pub use crate::challenge::rules::{ChallengeRules, Goal};
     pub use crate::challenge::search::Moves;
-    pub use crate::challenge::spec::ChallengeSpec;
+
     pub use crate::challenge::trick::Trick;
 }
 

@@ -6,7 +6,8 @@
 use std::time::Duration;
 
 use crossterm::event::KeyEvent;
-use retryscope_core::internal::challenge::{ChallengeSpec, Game};
+use retryscope_core::challenge::Challenge;
+use retryscope_core::internal::challenge::Game;
 use retryscope_core::internal::spec::RunSpec;
 
 use crate::app::App;
@@ -123,8 +124,8 @@ pub fn tried_fixes(app: &App) -> Option<String> {
 // The game and the other screens
 
 /// Like [`Challenges::new`], for challenges whose run is a `RunSpec`.
-pub fn challenges(users_challenges: Vec<ChallengeSpec>, progress: Progress) -> Challenges {
-    Challenges::of_specs(users_challenges, progress)
+pub fn challenges(users_challenges: Vec<Challenge>, progress: Progress) -> Challenges {
+    Challenges::new(users_challenges, progress)
 }
 
 /// The game on screen, as far as it has been played.

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::spec::ChallengeSpec;
+use super::Challenge;
 use crate::lesson::retelling::retell_for_effect;
 use crate::model::gallery::files;
 use crate::model::spec::RunSpec;
@@ -19,7 +19,7 @@ const FILES: [(&str, &str); 14] = files! { "challenges":
 /// The headings of the list, each with the index of its first challenge.
 pub const HEADINGS: [(usize, &str); 2] = [(0, "Start here"), (5, "More challenges")];
 
-impl ChallengeSpec {
+impl Challenge {
     /// The built-in challenges, adapted to the user's `task`, such as sending an email.
     ///
     /// A challenge keeps the task of its file if `task` is the default one, or would make the challenge invalid.
@@ -28,8 +28,8 @@ impl ChallengeSpec {
     }
 }
 
-fn read_built_in(text: &str, task: &Task) -> ChallengeSpec {
-    let original = ChallengeSpec::from_json(text).expect("a shipped challenge");
+fn read_built_in(text: &str, task: &Task) -> Challenge {
+    let original = Challenge::from_json(text).expect("a shipped challenge");
     if *task == Task::default() || *task == original.spec.base_scenario().task {
         return original;
     }
@@ -37,7 +37,7 @@ fn read_built_in(text: &str, task: &Task) -> ChallengeSpec {
 }
 
 /// Replaces the task in the JSON and parses it again, because the parser derives the reworded retry from the task.
-fn read_with_task(text: &str, original_run: &RunSpec, task: &Task) -> Option<ChallengeSpec> {
+fn read_with_task(text: &str, original_run: &RunSpec, task: &Task) -> Option<Challenge> {
     let mut file: Value = serde_json::from_str(text).ok()?;
     file["scenario"]["task"] = json!(task);
     if let KeySource::Pinned(_) = original_run.key_source() {
@@ -46,8 +46,7 @@ fn read_with_task(text: &str, original_run: &RunSpec, task: &Task) -> Option<Cha
         file["scenario"]["strategy"]["material"] = json!(pinned.key_source().pin_options()?.material);
     }
 
-    let mut retold = ChallengeSpec::from_json(&file.to_string()).ok()?;
-    let texts = retold.challenge.texts_mut().chain(&mut retold.notes).chain(&mut retold.moral);
-    retell_for_effect(texts, task.effect());
+    let mut retold = Challenge::from_json(&file.to_string()).ok()?;
+    retell_for_effect(retold.texts_mut(), task.effect());
     Some(retold)
 }

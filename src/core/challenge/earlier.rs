@@ -9,14 +9,14 @@
 
 use std::sync::LazyLock;
 
-use super::rules::{ChallengeRules, Exclusion};
-use super::spec::ChallengeSpec;
+use super::file::ChallengeFile;
+use super::rules::Exclusion;
 use super::{Challenge, Kind};
 use crate::lesson::retelling::retell_for_effect;
 use crate::model::circumstance::{Circumstance, CircumstanceKind};
 use crate::model::gallery::files;
 use crate::model::spec::RunSpec;
-use crate::model::{Scenario, Strategy, Task};
+use crate::model::{Scenario, Task, json};
 
 const FILES: [(&str, &str); 17] = files! { "earlier-challenges":
     "01-naive-retry" "02-verify-then-retry" "03-new-key-each-time" "04-hashed-key"
@@ -26,17 +26,18 @@ const FILES: [(&str, &str); 17] = files! { "earlier-challenges":
     "17-survive-two-faults"
 };
 
-pub(super) static ALL: LazyLock<Vec<Challenge>> =
-    LazyLock::new(|| FILES.iter().map(|(_, text)| Challenge::from_json(text).expect("a shipped challenge")).collect());
+static ALL: LazyLock<Vec<Challenge>> = LazyLock::new(|| {
+    let files = FILES.iter().map(|(_, text)| json::from_str::<ChallengeFile>(text).expect("a shipped challenge"));
+    files.map(|file| file.with_default_rules().0).collect()
+});
 
-impl ChallengeSpec {
-    /// A challenge that states no `rules`. It has the default rules, unless it is one of the 17.
-    pub fn from_challenge(challenge: Challenge) -> Self {
-        let mut spec = RunSpec::from_scenario(challenge.scenario.clone());
-        let mut rules = ChallengeRules { move_limit: challenge.faults.get(), ..ChallengeRules::default() };
-        let Some(file_name) = shipped_file_name(&challenge) else { return Self::new(challenge, spec, rules) };
+impl Challenge {
+    /// Adds the old rules if this is one of the 17.
+    pub(super) fn with_earlier_rules(mut self) -> Self {
+        let Some(file_name) = shipped_file_name(&self) else { return self };
 
-        let rewording = CircumstanceKind::Rewording.with_default_options(&challenge.scenario);
+        let rules = &mut self.rules;
+        let rewording = CircumstanceKind::Rewording.with_default_options(self.spec.base_scenario());
         let late_or_copied = vec![Exclusion::LateRequests, Exclusion::Copies];
         // A solution may not use `forbidden_faults`. It may use `discouraged_faults`, but then gets a lower grade.
         match file_name {
@@ -57,19 +58,19 @@ impl ChallengeSpec {
         }
 
         // A `Mend` challenge asks the player to fix a strategy. In the 17 files, the fix must survive a reworded retry.
-        if challenge.kind == Kind::Mend {
-            spec = with_reworded_retry(&spec, &challenge.scenario.strategy, rewording);
+        if self.kind == Kind::Mend {
+            self.spec = with_reworded_retry(&self.spec, rewording);
         }
-        Self::new(challenge, spec, rules)
+        self
     }
 }
 
-fn with_reworded_retry(spec: &RunSpec, strategy: &Strategy, rewording: Circumstance) -> RunSpec {
+fn with_reworded_retry(spec: &RunSpec, rewording: Circumstance) -> RunSpec {
     let reworded = spec.edited(|scenario| scenario.add_circumstance(rewording));
 
     // Read a plain `per-intent` key as pinned. It does not say whether the key changes with the words, so a rewording
     // could not be simulated otherwise. Any other strategy, including one without a key, stays as it is.
-    let is_ambiguous_per_intent_key = !strategy.is_key_known_after_rewording();
+    let is_ambiguous_per_intent_key = !spec.base_scenario().strategy.is_key_known_after_rewording();
     if is_ambiguous_per_intent_key { reworded.edited(Scenario::pin_key) } else { reworded }
 }
 
@@ -83,20 +84,21 @@ fn shipped_file_name(challenge: &Challenge) -> Option<&'static str> {
 /// Whether `challenge` is a copy of `shipped`, with only the changes that a copy may have.
 fn is_copy_of(challenge: &Challenge, shipped: &Challenge) -> bool {
     // This comparison is cheap, and rules out most files.
-    if shipped.scenario.strategy != challenge.scenario.strategy {
+    if shipped.spec.base_scenario().strategy != challenge.spec.base_scenario().strategy {
         return false;
     }
 
     let mut expected = shipped.clone();
-    let task = &challenge.scenario.task;
+    let task = &challenge.spec.base_scenario().task;
     // Challenges are adapted only to a task that the user supplied, and never to the program's default task.
-    let has_users_task = *task != shipped.scenario.task && *task != Task::default();
+    let has_users_task = *task != shipped.spec.base_scenario().task && *task != Task::default();
     if has_users_task {
-        expected.scenario.task = task.clone();
+        expected.spec = shipped.spec.edited(|scenario| scenario.task = task.clone());
         // Adapting a challenge can also change its name: "One try, two charges" becomes "One try, two e-mails".
         retell_for_effect(expected.texts_mut(), task.effect());
     }
 
-    // Compare everything except the instructions (`ask`) and the hints.
-    Challenge { ask: challenge.ask.clone(), hints: challenge.hints.clone(), ..expected } == *challenge
+    // The other texts may differ.
+    (&expected.name, expected.kind, expected.faults, &expected.spec)
+        == (&challenge.name, challenge.kind, challenge.faults, &challenge.spec)
 }

@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 use slot::{MessageFate, PlanSlot};
 
-use super::spec::ChallengeSpec;
+use super::Challenge;
 use super::trick::Trick;
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::RunSpec;
@@ -34,7 +34,7 @@ pub(super) const LATENCY_MIN: SimDuration = SimDuration::ms(2);
 /// One position of a game. A move gives a new one, so undoing is returning to the old.
 #[derive(Clone, Debug)]
 pub struct Game {
-    challenge: Arc<ChallengeSpec>,
+    challenge: Arc<Challenge>,
     /// The run without any move.
     start: RunSpec,
     /// The player's decision about each message so far. For example, `Response(1)` is the response to call 1, and its
@@ -95,7 +95,7 @@ pub struct PlayedMove {
 
 impl Game {
     /// The first stop of a challenge in which the player breaks a strategy or reproduces a run.
-    pub fn new(challenge: &ChallengeSpec) -> Result<Self, TooManyEvents> {
+    pub fn new(challenge: &Challenge) -> Result<Self, TooManyEvents> {
         let mut start = challenge.initial_run();
         let rules = challenge.rules();
         // A rewording sets the words of both calls: "March invoice" first, and "Bill for March" in the retry. Adding it
@@ -127,7 +127,7 @@ impl Game {
         Ok(game)
     }
 
-    pub fn level(&self) -> &ChallengeSpec {
+    pub fn level(&self) -> &Challenge {
         &self.challenge
     }
 

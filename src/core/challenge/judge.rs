@@ -2,8 +2,8 @@
 //!
 //! | Kind of challenge | The player submits | It is graded by |
 //! |---|---|---|
-//! | `break` | A run with a duplicate or a false success | [`ChallengeSpec::judge_run`] |
-//! | `read` | A run with the same ledger and reports as a target run | [`ChallengeSpec::judge_run`] |
+//! | `break` | A run with a duplicate or a false success | [`Challenge::judge_run`] |
+//! | `read` | A run with the same ledger and reports as a target run | [`Challenge::judge_run`] |
 //! | `break` | The *claim* that no run breaks the strategy | A search, in [`claim`] |
 //! | `mend` | A retry policy, the *fix* | A search, in [`fix`] |
 //!
@@ -13,12 +13,11 @@
 mod claim;
 mod fix;
 
-use super::Kind;
 use super::game::Game;
 use super::game::search::GameSearchResult;
 use super::rules::Exclusion;
 use super::search::Moves;
-use super::spec::ChallengeSpec;
+use super::{Challenge, Kind};
 use crate::model::kind::words;
 use crate::model::number::counted;
 use crate::model::spec::RunSpec;
@@ -27,7 +26,7 @@ use crate::search::fix::is_unsafe;
 use crate::search::safety::Failure;
 use crate::trace::{OutcomeKind, Snapshot, Trace};
 
-impl ChallengeSpec {
+impl Challenge {
     /// Grades a submission in any kind of challenge, as when the player presses `=` to claim that nothing breaks a
     /// strategy. For a claim or a fix, this searches all moves.
     pub fn judge_fix_or_claim(&self, spec: &RunSpec) -> GradedSubmission {
@@ -39,7 +38,7 @@ impl ChallengeSpec {
             return grade.into();
         }
 
-        match self.challenge.kind {
+        match self.kind {
             Kind::Break => self.judge_claim(spec).into(),
             Kind::Mend => self.judge_fix(spec),
             Kind::Read => {
@@ -88,7 +87,7 @@ impl ChallengeSpec {
 
     /// Tells the player what their run has achieved. `None` if it does not meet the goal.
     fn describe_success(&self, trace: &Trace, moves: usize) -> Option<String> {
-        match self.challenge.kind {
+        match self.kind {
             Kind::Break => {
                 let caused = worst_matching_outcome(trace, self.rules.goal_predicate())?;
                 Some(format!("You caused {}.", harm(caused)))
@@ -138,7 +137,7 @@ impl ChallengeSpec {
 
     /// The solution that earns the best mark. `None` for a fix, and if nothing breaks the strategy.
     pub fn best_moves(&self) -> Option<Moves> {
-        match self.challenge.kind {
+        match self.kind {
             Kind::Break => self.shortest_solution(),
             // The spec of a `read` challenge is the target run, so the moves in that run are the solution.
             Kind::Read => Some(Moves {

@@ -9,8 +9,7 @@
 
 use rayon::prelude::*;
 
-use super::spec::ChallengeSpec;
-use super::{Kind, Score};
+use super::{Challenge, Kind, Score};
 use crate::model::circumstance::Circumstance;
 use crate::model::spec::RunSpec;
 use crate::model::strategy::KeySource;
@@ -58,7 +57,7 @@ pub(super) struct MoveSearch {
     pub(super) shortest_failure: Option<(Moves, OutcomeKind)>,
 }
 
-impl ChallengeSpec {
+impl Challenge {
     pub(super) fn search_all_moves(&self, run: &RunSpec) -> MoveSearch {
         let sets = self.circumstance_sets();
         let sweeps: Vec<SweepResult> = sets
@@ -161,7 +160,7 @@ impl ChallengeSpec {
     fn simulate_plans(&self, run: &RunSpec, bounds: &Bounds, until: SweepUntil) -> SweepResult {
         // In a `mend` challenge, any duplicate or false report counts. Other challenges count only the harm that is
         // their goal.
-        let breaks_policy = if self.challenge.kind == Kind::Mend { is_wrong } else { self.rules.goal_predicate() };
+        let breaks_policy = if self.kind == Kind::Mend { is_wrong } else { self.rules.goal_predicate() };
         let result = run_plans(run, bounds, breaks_policy, until, &self.monitor.is_cancelled);
         self.monitor.add_runs(result.plans);
         result

@@ -20,7 +20,7 @@ impl App {
     pub(super) fn open_challenge(&mut self) {
         let challenges = &mut *self.analysis.challenges;
         let start = challenges.selected_spec().initial_run();
-        let editable_part = challenges.selected_spec().challenge().open_part();
+        let editable_part = challenges.selected_spec().open_part();
         let draft = challenges.take_draft();
 
         self.open_run(self.view_of_challenge(), PlaceOrigin::Ordinary, &start);

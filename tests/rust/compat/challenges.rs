@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use retryscope::challenge::{Challenge, Grade, Kind};
-use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
@@ -17,9 +16,9 @@ use crate::support::text::{assert_contains, assert_ends_with, assert_lacks};
 use crate::support::{folders, repository};
 
 /// The challenges that a release had built in, in their order.
-fn challenges_of(release: &str) -> Vec<ChallengeSpec> {
+fn challenges_of(release: &str) -> Vec<Challenge> {
     let paths = folders::entries(fixtures(release).join("files/challenges"));
-    paths.iter().map(|path| ChallengeSpec::from_json(&fs::read_to_string(path).unwrap()).unwrap()).collect()
+    paths.iter().map(|path| Challenge::from_json(&fs::read_to_string(path).unwrap()).unwrap()).collect()
 }
 
 fn stored_text(release: &str, name: &str) -> String {
@@ -32,7 +31,7 @@ fn file(name: &str) -> Value {
 }
 
 /// Submits a challenge as it starts. In a game, this claims that the level cannot be won.
-fn submit_unchanged(challenge: &ChallengeSpec) -> Grade {
+fn submit_unchanged(challenge: &Challenge) -> Grade {
     challenge.judge_fix_or_claim(&challenge.initial_run()).grade
 }
 
@@ -40,7 +39,7 @@ fn submit_unchanged(challenge: &ChallengeSpec) -> Grade {
 fn an_earlier_file_keeps_the_rules_that_were_in_the_program() {
     let built_in: Vec<_> = folders::entries(repository("src/core/assets/earlier-challenges"))
         .iter()
-        .map(|path| ChallengeSpec::from_challenge(Challenge::from_json(&fs::read_to_string(path).unwrap()).unwrap()))
+        .map(|path| Challenge::from_json(&fs::read_to_string(path).unwrap()).unwrap())
         .collect();
 
     assert_eq!(challenges_of("fcd44bd1"), built_in);
@@ -52,8 +51,8 @@ fn each_earlier_puzzle_has_its_own_solutions_and_four_need_two_moves() {
     let mut table = Vec::new();
     let mut all: Vec<BTreeSet<String>> = Vec::new();
     let mut with_two_moves = 0;
-    for challenge in challenges_of(FIRST_WITH_RULES).iter().filter(|one| one.challenge().kind != Kind::Mend) {
-        let name = &challenge.challenge().name;
+    for challenge in challenges_of(FIRST_WITH_RULES).iter().filter(|one| one.kind != Kind::Mend) {
+        let name = &challenge.name;
         let played = best_solutions(challenge);
         let searched = challenge.best_moves().map(|moves| moves.count());
         assert_eq!(played.as_ref().map(|(moves, _)| *moves as usize), searched, "{name}");
@@ -101,7 +100,7 @@ fn a_copy_with_other_words_has_the_same_rules() {
 #[test]
 fn a_run_beyond_the_rules_is_acknowledged_but_solves_nothing() {
     struct Case<'a> {
-        challenge: &'a ChallengeSpec,
+        challenge: &'a Challenge,
         fault: &'a str,
         what_if: &'a [&'a str],
         feedback: &'a str,
@@ -147,7 +146,7 @@ fn a_run_beyond_the_rules_is_acknowledged_but_solves_nothing() {
     }
 }
 
-fn naive_retry_with(rules: Value) -> ChallengeSpec {
+fn naive_retry_with(rules: Value) -> Challenge {
     let mut naive = file("01-naive-retry");
     naive["rules"] = rules;
     read(&naive)

@@ -4,10 +4,9 @@ use std::fs;
 
 use retryscope::challenge::Challenge;
 use retryscope::lesson;
-use retryscope_core::internal::challenge::ChallengeSpec;
 use serde_json::Value;
 
-use crate::compat::{FIRST_WITH_LAB, FIRST_WITH_RULES, fixtures, program, read, stdout_of};
+use crate::compat::{FIRST_WITH_LAB, fixtures, program, read, stdout_of};
 use crate::support::folders;
 use crate::support::releases;
 
@@ -54,11 +53,7 @@ fn challenges_keep_their_names() {
         for file in files {
             let text = fs::read_to_string(file).unwrap();
             let stored: Value = serde_json::from_str(&text).unwrap();
-            assert_eq!(ChallengeSpec::from_json(&text).unwrap().challenge().name.as_str(), stored["name"]);
-            // The public type has no field for the rules, and never read the files that have them.
-            if !releases::since(FIRST_WITH_RULES).contains(&release) {
-                assert_eq!(Challenge::from_json(&text).unwrap().name.as_str(), stored["name"]);
-            }
+            assert_eq!(Challenge::from_json(&text).unwrap().name.as_str(), stored["name"]);
         }
     }
 }

@@ -3,23 +3,23 @@
 
 use std::collections::BTreeSet;
 
-use retryscope::challenge::{Grade, Kind};
+use retryscope::challenge::{Challenge, Grade, Kind};
 use retryscope::model::strategy::{Attempts, KeySource, OnExhausted, Reaction, Verify};
 use retryscope::model::{Scenario, SimDuration, Task};
 use retryscope::sim::alternatives::alternatives;
 use retryscope::trace::Trace;
-use retryscope_core::internal::challenge::{ChallengeSpec, Goal};
+use retryscope_core::internal::challenge::Goal;
 use retryscope_core::internal::spec::{PinOptions, RunSpec};
 use serde_json::{Value, json};
 
 use crate::support::text::assert_contains;
 
-fn built_in() -> Vec<ChallengeSpec> {
-    ChallengeSpec::built_in(&Task::default())
+fn built_in() -> Vec<Challenge> {
+    Challenge::built_in(&Task::default())
 }
 
-fn level(name: &str) -> ChallengeSpec {
-    built_in().into_iter().find(|level| &*level.challenge().name == name).expect(name)
+fn level(name: &str) -> Challenge {
+    built_in().into_iter().find(|level| &*level.name == name).expect(name)
 }
 
 /// The grade that a challenge has earned.
@@ -37,12 +37,12 @@ pub(crate) fn assert_grade(grade: &Grade, expected: Mark) {
     assert_eq!(grade.at_par, expected == Mark::Best, "expected {expected:?}: {}", grade.told);
 }
 
-pub(crate) fn read(file: &Value) -> ChallengeSpec {
-    ChallengeSpec::from_json(&file.to_string()).unwrap()
+pub(crate) fn read(file: &Value) -> Challenge {
+    Challenge::from_json(&file.to_string()).unwrap()
 }
 
 /// The runs that one more fault or circumstance leads to.
-fn next_runs(challenge: &ChallengeSpec, run: &RunSpec) -> Vec<RunSpec> {
+fn next_runs(challenge: &Challenge, run: &RunSpec) -> Vec<RunSpec> {
     let trace = run.simulate().unwrap();
     let faults = trace.messages().flat_map(|message| alternatives(&trace, message.id).unwrap());
     let faults = faults.map(|fault| run.with_fault(fault.scenario.fault.clone()));
@@ -54,7 +54,7 @@ fn next_runs(challenge: &ChallengeSpec, run: &RunSpec) -> Vec<RunSpec> {
     faults.chain(circumstances).collect()
 }
 
-fn moves_of(challenge: &ChallengeSpec, run: &RunSpec) -> String {
+fn moves_of(challenge: &Challenge, run: &RunSpec) -> String {
     let mut moves: Vec<String> =
         challenge.rules().chosen_circumstances_in(run).map(|one| one.kind().name().to_owned()).collect();
     moves.sort();
@@ -64,17 +64,17 @@ fn moves_of(challenge: &ChallengeSpec, run: &RunSpec) -> String {
 }
 
 /// Checks a solution against the ledger itself.
-fn assert_harm(challenge: &ChallengeSpec, trace: &Trace) {
+fn assert_harm(challenge: &Challenge, trace: &Trace) {
     let operations: BTreeSet<&str> = trace.agents().map(|agent| &*trace.task_of(agent).id).collect();
     if challenge.rules().goal == Some(Goal::FalseSuccess) {
         assert!(trace.ledger().len() < operations.len());
     } else {
-        assert!(trace.ledger().len() > operations.len(), "{}", challenge.challenge().name);
+        assert!(trace.ledger().len() > operations.len(), "{}", challenge.name);
     }
 }
 
 /// The fewest moves that earn the best mark, and every way to make them.
-pub(crate) fn best_solutions(challenge: &ChallengeSpec) -> Option<(u32, BTreeSet<String>)> {
+pub(crate) fn best_solutions(challenge: &Challenge) -> Option<(u32, BTreeSet<String>)> {
     let mut runs = vec![challenge.initial_run()];
     assert_eq!(challenge.judge_run(&runs[0].simulate().unwrap()), None, "it starts unsolved");
     for moves in 1..=challenge.rules().move_limit {
@@ -98,7 +98,7 @@ pub(crate) fn best_solutions(challenge: &ChallengeSpec) -> Option<(u32, BTreeSet
 }
 
 /// Every combination of the settings on a fix's screen, with its description.
-fn fixes(challenge: &ChallengeSpec) -> Vec<(String, RunSpec)> {
+fn fixes(challenge: &Challenge) -> Vec<(String, RunSpec)> {
     let start = challenge.initial_run();
     let pin = start.edited(Scenario::pin_key);
     let mut keys = vec![
@@ -135,8 +135,8 @@ fn fixes(challenge: &ChallengeSpec) -> Vec<(String, RunSpec)> {
 fn every_best_fix_pins_the_key_and_no_two_challenges_share_one() {
     let mut table = Vec::new();
     let mut all: Vec<BTreeSet<String>> = Vec::new();
-    for challenge in built_in().iter().filter(|one| one.challenge().kind == Kind::Mend) {
-        let name = &challenge.challenge().name;
+    for challenge in built_in().iter().filter(|one| one.kind == Kind::Mend) {
+        let name = &challenge.name;
         assert!(!challenge.initial_run().simulate().unwrap().worst().is_honest(), "{name} starts with its duplicate");
 
         let mut best = BTreeSet::new();
@@ -202,7 +202,7 @@ fn a_lifetime_without_a_margin_gets_no_best_mark() {
 fn the_built_in_challenges_have_distinct_titles() {
     let all = built_in();
 
-    let titles: BTreeSet<&str> = all.iter().map(|one| one.challenge().name.as_str()).collect();
+    let titles: BTreeSet<&str> = all.iter().map(|one| one.name.as_str()).collect();
 
     assert_eq!(titles.len(), all.len());
 }
@@ -210,7 +210,7 @@ fn the_built_in_challenges_have_distinct_titles() {
 #[test]
 fn the_built_in_challenges_have_no_style_warning() {
     for level in built_in() {
-        assert!(level.challenge().warnings().is_empty(), "{}", level.challenge().name);
+        assert!(level.warnings().is_empty(), "{}", level.name);
     }
 }
 
@@ -268,7 +268,7 @@ fn invalid_rules_are_rejected_with_their_position() {
         let scenario = json!({"strategy": {"key": "per-intent"}, "fault": "none", "whatIf": ["second-worker"]});
         let text = json!({"name": "x", "kind": kind, "ask": "x", "rules": rules, "scenario": scenario}).to_string();
 
-        let error = ChallengeSpec::from_json(&text).expect_err(&text).to_string();
+        let error = Challenge::from_json(&text).expect_err(&text).to_string();
 
         assert_contains(&error, problem);
         assert_contains(&error, "(line 1, column ");

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use retryscope::challenge::Kind;
+use retryscope::challenge::{Challenge, Kind};
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Contract, Strategy, Task, Time};
 use retryscope::trace::{EventKind, Payload};
 use retryscope_core::internal::challenge::{
-    ChallengeSpec, DeadlineKind, Game, GameSearchResult, Move, SearchMonitor, StopReason, Trick,
+    DeadlineKind, Game, GameSearchResult, Move, SearchMonitor, StopReason, Trick,
 };
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
@@ -15,13 +15,13 @@ use serde_json::{Value, json};
 use crate::support::folders;
 use crate::support::{self, effort::sampled};
 
-fn levels() -> impl Iterator<Item = ChallengeSpec> {
-    ChallengeSpec::built_in(&Task::default()).into_iter().filter(|one| one.rules().lists_tricks())
+fn levels() -> impl Iterator<Item = Challenge> {
+    Challenge::built_in(&Task::default()).into_iter().filter(|one| one.rules().lists_tricks())
 }
 
-fn level(rules: &Value, scenario: &Value) -> Result<ChallengeSpec, String> {
+fn level(rules: &Value, scenario: &Value) -> Result<Challenge, String> {
     let file = json!({"name": "x", "kind": "break", "ask": "x", "faults": 3, "rules": rules, "scenario": scenario});
-    ChallengeSpec::from_json(&file.to_string()).map_err(|errors| errors.to_string())
+    Challenge::from_json(&file.to_string()).map_err(|errors| errors.to_string())
 }
 
 /// The events up to an instant, without the fate of a message, which a later move may still decide.
@@ -84,7 +84,7 @@ fn moves_of(game: &Game) -> String {
 fn every_game_of_each_level_keeps_the_past_and_none_beats_the_par() {
     let mut table = Vec::new();
     for level in levels() {
-        let name = &level.challenge().name;
+        let name = &level.name;
         let mut games = 0;
         let mut wins = BTreeSet::new();
         every_game(&Game::new(&level).unwrap(), &mut |game| {
@@ -103,7 +103,7 @@ fn every_game_of_each_level_keeps_the_past_and_none_beats_the_par() {
 
         let par = wins.first().map(|(tricks, _)| *tricks);
         assert_eq!((level.rules().par, level.fewest_tricks()), (par, par), "{name}");
-        if level.challenge().kind == Kind::Break {
+        if level.kind == Kind::Break {
             assert_eq!(level.judge_fix_or_claim(&level.initial_run()).grade.score.is_some(), par.is_none(), "{name}");
         }
         table.push(format!("{name}: {} of {games} games win", wins.len()));
@@ -164,11 +164,10 @@ fn every_earlier_file_can_be_played_to_its_best_mark() {
         paths.extend(folders::entries(support::data("releases").join(release).join("files/challenges")));
     }
 
-    let challenges = paths
-        .into_iter()
-        .map(|path| (ChallengeSpec::from_json(&std::fs::read_to_string(&path).unwrap()).unwrap(), path));
+    let challenges =
+        paths.into_iter().map(|path| (Challenge::from_json(&std::fs::read_to_string(&path).unwrap()).unwrap(), path));
     // The task of the others is to change a strategy, which is no game.
-    let games: Vec<_> = challenges.filter(|(challenge, _)| challenge.challenge().kind != Kind::Mend).collect();
+    let games: Vec<_> = challenges.filter(|(challenge, _)| challenge.kind != Kind::Mend).collect();
     assert!(!games.is_empty());
 
     for (challenge, path) in sampled(games, 37) {
@@ -186,7 +185,7 @@ fn every_earlier_file_can_be_played_to_its_best_mark() {
 
 #[test]
 fn the_deadlines_follow_from_the_past() {
-    let level = levels().find(|level| &*level.challenge().name == "A short memory").unwrap();
+    let level = levels().find(|level| &*level.name == "A short memory").unwrap();
     let deadlines = |game: &Game| -> Vec<(u64, DeadlineKind)> {
         game.deadlines().iter().map(|deadline| (deadline.at.as_ms() / 1_000, deadline.kind)).collect()
     };

@@ -1,10 +1,10 @@
 //! The safety check of policies with very long runs. A skipped run prevents a pass, and hides no failure.
 
+use retryscope::challenge::Challenge;
 use retryscope::search::fix::NEVER;
 use retryscope::search::{Bounds, Forbid};
 use retryscope::trace::OutcomeKind;
 use retryscope_core::internal::advise::SpecAdvice;
-use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::report::advice_report;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
@@ -25,7 +25,7 @@ fn two_workers(attempts: u32) -> Value {
 #[test]
 fn a_fix_with_a_skipped_run_solves_no_challenge() {
     let file = json!({"name": "Fix", "kind": "mend", "ask": "Fix it.", "faults": 1, "scenario": two_workers(1)});
-    let challenge = ChallengeSpec::from_json(&file.to_string()).unwrap();
+    let challenge = Challenge::from_json(&file.to_string()).unwrap();
     let grade = |attempts| challenge.judge_fix_or_claim(&spec(&two_workers(attempts))).grade;
 
     assert!(grade(3).score.is_some());

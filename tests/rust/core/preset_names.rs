@@ -1,9 +1,9 @@
 //! `pinned-key` and `hashed-key` work wherever a strategy is named, and `pinned-intent-key` keeps its results.
 
+use retryscope::challenge::Challenge;
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::strategy::KeySource;
 use retryscope::model::{Fault, Strategy};
-use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
@@ -60,7 +60,7 @@ fn the_older_name_has_a_record_from_the_start_of_a_challenge_that_offers_a_rewor
         let scenario = json!({"strategy": "pinned-intent-key", "fault": "none"});
         let rules = json!({"circumstances": [offered]});
         let file = json!({"name": "x", "kind": "break", "ask": "x", "rules": rules, "scenario": scenario});
-        let start = ChallengeSpec::from_json(&file.to_string()).unwrap().initial_run();
+        let start = Challenge::from_json(&file.to_string()).unwrap().initial_run();
         assert_eq!((start.key_source().pin_options().is_some(), start.circumstances().len()), (has_record, 0));
     }
 }

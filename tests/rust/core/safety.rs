@@ -3,7 +3,6 @@
 use std::io::Write;
 use std::process::Stdio;
 
-use retryscope::challenge::Challenge;
 use retryscope::model::by_name::Preset;
 use retryscope::model::{Contract, Scenario};
 use retryscope::search::fix::{NEVER, is_wrong};
@@ -21,7 +20,7 @@ use retryscope_screen::internal::perform;
 use retryscope_screen::internal::theme::Appearance;
 use serde_json::{Value, json};
 
-use crate::compat::challenges::grading::{earlier, start, submit};
+use crate::compat::challenges::grading::{earlier_with, start, submit};
 use crate::support::{self, effort};
 
 fn per_run() -> Value {
@@ -212,7 +211,7 @@ fn the_fix_does_not_keep_a_key_that_a_crash_loses() {
 #[test]
 fn a_fix_it_challenge_needs_a_key_that_survives_a_crash() {
     // A user's own challenge has no rewording.
-    let challenge = Challenge { name: retryscope::model::Text::new("Mine"), ..earlier("Fix naive retry") };
+    let challenge = earlier_with("Fix naive retry", &serde_json::json!({ "name": "Mine" }));
     let grade = |strategy: &Value| {
         submit(&challenge, &Scenario { strategy: read(&file(strategy)).strategy, ..start(&challenge) })
     };

@@ -7,7 +7,6 @@ use insta::assert_snapshot;
 use retryscope::challenge::Challenge;
 use retryscope::model::Strategy;
 use retryscope::model::strategy::KeySource;
-use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_screen::internal;
 use retryscope_screen::internal::app::{App, Screen};
 use retryscope_screen::internal::frame::input::StatusMessage;
@@ -17,7 +16,7 @@ use retryscope_screen::internal::screens::reply::SaveRequest;
 use retryscope_screen::internal::theme::Appearance;
 use serde_json::json;
 
-use crate::compat::challenges::grading::earlier;
+use crate::compat::challenges::grading::{earlier, earlier_with};
 use crate::core::challenges::Mark;
 use crate::support::text::{assert_contains, assert_lacks};
 use crate::tui::game::{self, play};
@@ -121,7 +120,7 @@ pub(crate) fn open_own(challenge: Challenge) -> App {
 fn own_fix(scenario: &serde_json::Value) -> App {
     let file = json!({"name": "Own", "kind": "mend", "ask": "Prevent it.", "faults": 1, "scenario": scenario});
     let mut app = app("naive-retry", "none", Appearance::default());
-    let challenge = ChallengeSpec::from_json(&file.to_string()).unwrap();
+    let challenge = Challenge::from_json(&file.to_string()).unwrap();
     app.show_challenges(internal::challenges(vec![challenge], Progress::default()));
     play(&mut app, "Enter");
     app
@@ -186,7 +185,7 @@ fn user_challenges_have_separate_progress() {
 
 #[test]
 fn a_challenge_with_a_joiner_in_its_name_keeps_the_progress_that_0_1_13_saved() {
-    let challenge = Challenge { name: retryscope::model::Text::new("علی\u{200c}رضا"), ..earlier(NAIVE_RETRY) };
+    let challenge = earlier_with(NAIVE_RETRY, &serde_json::json!({ "name": "علی\u{200c}رضا" }));
     let progress = Progress::from([(r"own: علی\u{200c}رضا".to_owned(), true)]);
 
     let challenges = Challenges::new(vec![challenge], progress);

@@ -5,8 +5,8 @@ use std::time::Duration;
 use insta::assert_snapshot;
 use ratatui::layout::Size;
 use regex_lite::Regex;
+use retryscope::challenge::Challenge;
 use retryscope::trace::Snapshot;
-use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_screen::internal;
 use retryscope_screen::internal::app::{App, Screen};
 use retryscope_screen::internal::keys::Context;
@@ -85,7 +85,7 @@ pub(super) fn mark(app: &App, number: usize) -> Option<bool> {
 
 pub(crate) fn stored(release: &str, name: &str) -> App {
     let path = support::data("releases").join(format!("{release}/files/challenges/{name}.json"));
-    let challenge = ChallengeSpec::from_json(&std::fs::read_to_string(path).unwrap()).unwrap();
+    let challenge = Challenge::from_json(&std::fs::read_to_string(path).unwrap()).unwrap();
     let mut app = app("naive-retry", "none", Appearance::default());
     app.show_challenges(internal::challenges(vec![challenge], Progress::default()));
     play(&mut app, "Enter");

@@ -3,7 +3,7 @@
 //! The search tries every move at every [stop](crate::challenge#terms), depth first.
 
 use super::{Game, Move};
-use crate::challenge::spec::ChallengeSpec;
+use crate::challenge::Challenge;
 
 /// The search gives up after this many games with the same limit on tricks.
 const GAMES_MAX: u64 = 200_000;
@@ -19,7 +19,7 @@ pub enum GameSearchResult {
     Incomplete,
 }
 
-impl ChallengeSpec {
+impl Challenge {
     /// Plays every game without a trick, then every game with up to one, and so on, until one wins.
     pub fn play_every_game(&self) -> GameSearchResult {
         let Ok(start) = Game::new(self) else { return GameSearchResult::Incomplete };

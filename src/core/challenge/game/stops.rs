@@ -133,7 +133,7 @@ impl Game {
     fn winning_duplicate_at(&self) -> Option<Time> {
         // In a `break` challenge, the player must cause a duplicate, unless its goal is a false report of success.
         let duplicate_wins =
-            self.challenge.kind() == Kind::Break && self.challenge.rules().goal != Some(Goal::FalseSuccess);
+            self.challenge.kind == Kind::Break && self.challenge.rules().goal != Some(Goal::FalseSuccess);
         if !duplicate_wins {
             return None;
         }
@@ -210,7 +210,7 @@ impl Game {
     /// In a `read` challenge, the player reproduces a target run. If request 1 arrives at 01:30 in the target run,
     /// the player must release that request at 01:29. So the game must stop at 01:29, even if nothing else happens.
     fn release_time_matching_target(&self, held: &Message) -> Option<Time> {
-        if self.challenge.kind() != Kind::Read {
+        if self.challenge.kind != Kind::Read {
             return None;
         }
         let target_plan = &self.challenge.spec().base_scenario().fault.plan;

@@ -10,14 +10,14 @@
 //! The claim is accepted only if each search finishes without breaking the strategy.
 
 use super::{Grade, Score};
+use crate::challenge::Challenge;
 use crate::challenge::game::search::GameSearchResult;
 use crate::challenge::search::MoveSearch;
-use crate::challenge::spec::ChallengeSpec;
 use crate::model::number::{counted, thousands};
 use crate::model::spec::{PinOptions, RunSpec};
 use crate::model::strategy::KeySource;
 
-impl ChallengeSpec {
+impl Challenge {
     pub(super) fn judge_claim(&self, spec: &RunSpec) -> Grade {
         let by_plans = self.judge_claim_by_plans(spec);
         if !self.rules.lists_tricks() {

@@ -23,8 +23,8 @@ use std::cmp::Reverse;
 use rayon::prelude::*;
 
 use super::{Grade, GradedSubmission, Score, harm};
+use crate::challenge::Challenge;
 use crate::challenge::search::MoveSearch;
-use crate::challenge::spec::ChallengeSpec;
 use crate::model::Strategy;
 use crate::model::number::{counted, thousands};
 use crate::model::spec::RunSpec;
@@ -45,14 +45,14 @@ enum Shortfall {
 }
 
 /// How well a candidate for the reference fix does. The candidates are the [standard
-/// policies](ChallengeSpec::standard_policies).
+/// policies](Challenge::standard_policies).
 #[derive(Clone, Copy)]
 struct RatedFix {
     score: Score,
     survives_ordinary_events: bool,
 }
 
-impl ChallengeSpec {
+impl Challenge {
     pub(super) fn judge_fix(&self, submitted: &RunSpec) -> GradedSubmission {
         // Keep only the circumstances that apply to every run. The search adds the optional ones as moves.
         let spec = &submitted.edited(|scenario| scenario.circumstances = self.initial_run().circumstances().to_vec());

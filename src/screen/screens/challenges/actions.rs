@@ -80,8 +80,8 @@ pub(crate) fn refusal_reason(challenges: &Challenges, action: Action) -> Option<
     match action {
         // In the field editor, the player could inject faults that are not among the listed tricks.
         Action::Tab(_) if level.rules().lists_tricks() => Some("This level is played with its buttons."),
-        Action::Check if level.challenge().kind == Kind::Read => Some("A diagnosis always has a solution."),
-        Action::Hint if level.challenge().hints.is_empty() => Some("This challenge has no hints."),
+        Action::Check if level.kind == Kind::Read => Some("A diagnosis always has a solution."),
+        Action::Hint if level.hints.is_empty() => Some("This challenge has no hints."),
         _ => game::refusal_reason(state, action),
     }
 }

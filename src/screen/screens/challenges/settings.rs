@@ -2,7 +2,7 @@
 //!
 //! A `FixSetting` is a row on screen, such as "Attempts". A `SettingValue` is one of its options, such as 3.
 
-use retryscope_core::internal::challenge::ChallengeSpec;
+use retryscope_core::challenge::Challenge;
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::spec::{PinOptions, RunSpec};
 use retryscope_core::model::strategy::{Attempts, KeySource, OnExhausted, Verify};
@@ -40,12 +40,12 @@ pub(crate) enum SettingValue {
 
 /// A key lifetime of zero means "never resend". If the challenge offers no other lifetime, the key's row gets the
 /// option "save, send once", and there is no row for the lifetime.
-fn offers_send_once(challenge: &ChallengeSpec) -> bool {
+fn offers_send_once(challenge: &Challenge) -> bool {
     challenge.rules().key_lifetimes == [SimDuration::ZERO]
 }
 
 impl FixSetting {
-    pub(crate) fn offered_by(challenge: &ChallengeSpec) -> Vec<Self> {
+    pub(crate) fn offered_by(challenge: &Challenge) -> Vec<Self> {
         let has_lifetimes = !challenge.rules().key_lifetimes.is_empty() && !offers_send_once(challenge);
         let all = [Self::Key, Self::KeyLifetime, Self::Lookup, Self::Attempts, Self::Exhausted];
         all.into_iter().filter(|setting| *setting != Self::KeyLifetime || has_lifetimes).collect()
@@ -61,7 +61,7 @@ impl FixSetting {
         }
     }
 
-    pub(crate) fn value_in(self, challenge: &ChallengeSpec, run: &RunSpec) -> SettingValue {
+    pub(crate) fn value_in(self, challenge: &Challenge, run: &RunSpec) -> SettingValue {
         let strategy = &run.base_scenario().strategy;
         match self {
             Self::Key => match run.key_source() {
@@ -81,7 +81,7 @@ impl FixSetting {
     }
 
     /// The usual values, followed by any others that the challenge starts with or the player has entered.
-    pub(crate) fn values(self, challenge: &ChallengeSpec, current: &RunSpec) -> Vec<SettingValue> {
+    pub(crate) fn values(self, challenge: &Challenge, current: &RunSpec) -> Vec<SettingValue> {
         let mut values = match self {
             Self::Key => {
                 let mut keys = vec![SettingValue::Key(KeySource::None), SettingValue::Key(KeySource::PerAttempt)];
@@ -119,7 +119,7 @@ impl FixSetting {
     /// The run with the neighbouring value of this setting. That run may be invalid. `None` at the end of the list.
     pub(crate) fn run_with_adjacent_value(
         self,
-        challenge: &ChallengeSpec,
+        challenge: &Challenge,
         run: &RunSpec,
         direction: StepDirection,
     ) -> Option<RunSpec> {
@@ -132,19 +132,19 @@ impl FixSetting {
     }
 
     /// The run with the next valid value of this setting. After the last one comes the first.
-    pub(crate) fn run_with_next_valid_value(self, challenge: &ChallengeSpec, run: &RunSpec) -> Option<RunSpec> {
+    pub(crate) fn run_with_next_valid_value(self, challenge: &Challenge, run: &RunSpec) -> Option<RunSpec> {
         let index = self.index_in(challenge, run)?;
         let others = (index + 1..self.values(challenge, run).len()).chain(0..index);
         others.filter_map(|other| self.run_with_value_at(challenge, run, other)).find(|changed| changed.check().is_ok())
     }
 
-    fn index_in(self, challenge: &ChallengeSpec, run: &RunSpec) -> Option<usize> {
+    fn index_in(self, challenge: &Challenge, run: &RunSpec) -> Option<usize> {
         let current = self.value_in(challenge, run);
         self.values(challenge, run).iter().position(|value| *value == current)
     }
 
     /// The run with the value that has this index. That run may be invalid.
-    pub(crate) fn run_with_value_at(self, challenge: &ChallengeSpec, run: &RunSpec, index: usize) -> Option<RunSpec> {
+    pub(crate) fn run_with_value_at(self, challenge: &Challenge, run: &RunSpec, index: usize) -> Option<RunSpec> {
         let value = self.values(challenge, run).into_iter().nth(index)?;
         Some(run.edited(|scenario| {
             if self == Self::Key {
@@ -159,7 +159,7 @@ impl FixSetting {
 }
 
 /// The lifetimes that the challenge offers or starts with, the default and the player's current one, shortest first.
-fn lifetimes(challenge: &ChallengeSpec, current: &RunSpec) -> Vec<SettingValue> {
+fn lifetimes(challenge: &Challenge, current: &RunSpec) -> Vec<SettingValue> {
     let Some(pin) = current.key_source().pin_options() else { return vec![SettingValue::LifetimeUnavailable] };
     let mut all = challenge.rules().key_lifetimes.clone();
     all.extend([PinOptions::DEFAULT_KEY_LIFETIME, pin.key_lifetime]);

@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use grading::{GradeCache, Grading};
 use retryscope_core::challenge::{Challenge, Grade};
-use retryscope_core::internal::challenge::{ChallengeSpec, HEADINGS};
+use retryscope_core::internal::challenge::HEADINGS;
 use retryscope_core::internal::joiner::escape_joiners;
 use retryscope_core::model::Task;
 use retryscope_core::search::safety::Failure;
@@ -39,7 +39,7 @@ const PROGRESS_KEYS: &[(&str, &str)] = &[
 #[derive(Debug)]
 pub struct Challenges {
     // ── The list, and the player's progress ──
-    all: Vec<ChallengeSpec>,
+    all: Vec<Challenge>,
     /// The key under which the progress of each challenge is saved.
     progress_keys: Vec<String>,
     is_from_user_files: bool,
@@ -75,7 +75,7 @@ pub struct Challenges {
 /// all players share one cache of grades.
 #[derive(Clone, Debug)]
 pub(crate) struct Catalogue {
-    all: Vec<ChallengeSpec>,
+    all: Vec<Challenge>,
     is_from_user_files: bool,
     pub(crate) task: Task,
     grade_cache: Arc<GradeCache>,
@@ -116,13 +116,9 @@ impl OpenChallenge {
 impl Challenges {
     /// Lists `own`, or the built-in challenges if that is empty, and selects the first unsolved one.
     pub fn new(own: Vec<Challenge>, progress: Progress) -> Self {
-        Self::of_specs(own.into_iter().map(ChallengeSpec::from_challenge).collect(), progress)
-    }
-
-    pub(crate) fn of_specs(own: Vec<ChallengeSpec>, progress: Progress) -> Self {
         let is_from_user_files = !own.is_empty();
         let task = Task::default();
-        let all = if is_from_user_files { own } else { ChallengeSpec::built_in(&task) };
+        let all = if is_from_user_files { own } else { Challenge::built_in(&task) };
         Self::of_catalogue(Catalogue { all, is_from_user_files, task, grade_cache: Arc::default() }, progress)
     }
 
@@ -138,7 +134,7 @@ impl Challenges {
     pub(crate) fn of_catalogue(catalogue: Catalogue, progress: Progress) -> Self {
         let Catalogue { all, is_from_user_files, task, grade_cache } = catalogue;
         let mut challenges = Self {
-            progress_keys: all.iter().map(|spec| progress_key(spec.challenge(), is_from_user_files)).collect(),
+            progress_keys: all.iter().map(|spec| progress_key(spec, is_from_user_files)).collect(),
             all,
             is_from_user_files,
             task,
@@ -176,7 +172,7 @@ impl Challenges {
             return;
         }
         self.task.clone_from(task);
-        let rebuilt = ChallengeSpec::built_in(task);
+        let rebuilt = Challenge::built_in(task);
         if rebuilt != self.all {
             self.all = rebuilt;
             self.drafts.clear();
@@ -200,7 +196,7 @@ impl Challenges {
 
     /// Each challenge with its status: `None` if unsolved, otherwise whether the solution was optimal.
     pub fn iter_with_status(&self) -> impl ExactSizeIterator<Item = (&Challenge, Option<bool>)> {
-        self.all.iter().zip(&self.progress_keys).map(|(spec, key)| (spec.challenge(), self.progress.get(key).copied()))
+        self.all.iter().zip(&self.progress_keys).map(|(spec, key)| (spec, self.progress.get(key).copied()))
     }
 
     /// The heading above the challenge with this index, if one starts there.
@@ -212,11 +208,11 @@ impl Challenges {
     }
 
     pub fn selected_challenge(&self) -> &Challenge {
-        self.selected_spec().challenge()
+        self.selected_spec()
     }
 
     /// The selected challenge together with its rules and its initial run.
-    pub(crate) fn selected_spec(&self) -> &ChallengeSpec {
+    pub(crate) fn selected_spec(&self) -> &Challenge {
         &self.all[self.selected_index()]
     }
 

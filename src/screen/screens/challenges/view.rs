@@ -19,7 +19,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::challenge::{Challenge, Kind};
-use retryscope_core::internal::challenge::{ChallengeSpec, Exclusion};
+use retryscope_core::internal::challenge::Exclusion;
 use retryscope_core::internal::recipe;
 use retryscope_core::model::Text;
 use retryscope_core::model::number::counted;
@@ -173,8 +173,8 @@ fn list_row(appearance: Appearance, row: &Row<'_>, name_columns: usize, columns:
 }
 
 /// The task and its rules, with blank lines if there is room.
-fn description(appearance: Appearance, spec: &ChallengeSpec, columns: usize, rows: usize) -> Vec<Line<'static>> {
-    let challenge = spec.challenge();
+fn description(appearance: Appearance, spec: &Challenge, columns: usize, rows: usize) -> Vec<Line<'static>> {
+    let challenge = spec;
     let wrap = |role, text: &str| lines::wrap_styled(appearance, role, text, columns);
     let mut paragraphs = vec![wrap(StyleRole::Title, &challenge.name), wrap(StyleRole::Text, &challenge.ask)];
     let notes: Vec<&str> = spec.notes().iter().map(Text::as_str).collect();
@@ -193,7 +193,7 @@ fn description(appearance: Appearance, spec: &ChallengeSpec, columns: usize, row
 }
 
 /// The faults and circumstances with which a fix is tested.
-fn rules_of_fix(level: &ChallengeSpec) -> String {
+fn rules_of_fix(level: &Challenge) -> String {
     let tested = format!("Your fix is tested with {}.", allowed_faults(level));
     let task = &level.spec().base_scenario().task;
     let clauses: Vec<String> = level
@@ -205,7 +205,7 @@ fn rules_of_fix(level: &ChallengeSpec) -> String {
 }
 
 /// The moves that the player has.
-fn rules_of_game(level: &ChallengeSpec) -> String {
+fn rules_of_game(level: &Challenge) -> String {
     let rules = level.rules();
     let tricks = counted(rules.move_limit, "trick");
     // If the challenge lists its tricks, the game's buttons show them.
@@ -218,10 +218,10 @@ fn rules_of_game(level: &ChallengeSpec) -> String {
 
 /// A phrase such as "up to 2 faults", with the kinds of fault that the challenge excludes. If it excludes them all, the
 /// phrase is "a perfect network".
-fn allowed_faults(level: &ChallengeSpec) -> String {
+fn allowed_faults(level: &Challenge) -> String {
     let rules = level.rules();
     // Each fault takes a move, so the lower of the two limits applies.
-    let limit = match level.challenge().faults.get().min(rules.move_limit) {
+    let limit = match level.faults.get().min(rules.move_limit) {
         1 => "one fault".to_owned(),
         most => format!("up to {most} faults"),
     };

@@ -72,7 +72,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) {
     let game = state.game();
     let body = content_area(chrome::draw_title_and_footer(frame, area, view, &input.title, &score(input, area)));
     let level = game.level();
-    let goal = &level.challenge().ask;
+    let goal = &level.ask;
     view.announce_to_screen_reader(AnnouncementTopic::Goal, &format!("{}. Goal: {goal}", input.title));
 
     let held: Vec<MessageId> = game.held_messages().map(|message| message.id).collect();
@@ -175,7 +175,7 @@ fn prompt(input: &GameInput<'_>, columns: usize) -> Vec<Line<'static>> {
 fn defeat_message(game: &Game) -> String {
     let trace = game.trace();
     let level = game.level();
-    let must_reproduce_result = level.challenge().kind == Kind::Read;
+    let must_reproduce_result = level.kind == Kind::Read;
     // A player who must reproduce a result can miss it with the right count, so list all facts of the run.
     let result = if must_reproduce_result {
         facts(trace).iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")

@@ -4,12 +4,12 @@ use std::fs;
 
 use retryscope::challenge::{Challenge, Grade, Kind, facts};
 use retryscope::model::strategy::{KeySource, OnExhausted};
-use retryscope::model::{Fault, Scenario, Strategy, Text};
+use retryscope::model::{Fault, Scenario, Strategy};
 use retryscope::search::Bounds;
 use retryscope::search::explore::every_plan;
 use retryscope::sim::simulate;
-use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::spec::RunSpec;
+use serde_json::{Value, json};
 
 use super::stored_text;
 use crate::compat::fixtures;
@@ -22,25 +22,30 @@ pub(super) fn all_earlier() -> Vec<Challenge> {
     paths.iter().map(|path| Challenge::from_json(&fs::read_to_string(path).unwrap()).unwrap()).collect()
 }
 
-pub(super) fn with_rules(challenge: &Challenge) -> ChallengeSpec {
-    ChallengeSpec::from_challenge(challenge.clone())
-}
-
 pub(crate) fn start(challenge: &Challenge) -> Scenario {
-    with_rules(challenge).initial_run().to_scenario()
+    challenge.initial_run().to_scenario()
 }
 
 pub(crate) fn submit(challenge: &Challenge, scenario: &Scenario) -> Grade {
-    with_rules(challenge).judge_fix_or_claim(&RunSpec::from_scenario(scenario.clone())).grade
+    challenge.judge_fix_or_claim(&RunSpec::from_scenario(scenario.clone())).grade
 }
 
 fn fewest_faults_by_search(challenge: &Challenge) -> Option<u32> {
-    u32::try_from(with_rules(challenge).best_moves()?.plan.len()).ok()
+    u32::try_from(challenge.best_moves()?.plan.len()).ok()
 }
 
 /// One of [`all_earlier`]. Today's level with the same name may differ.
 pub(crate) fn earlier(name: &str) -> Challenge {
     all_earlier().into_iter().find(|challenge| &*challenge.name == name).expect("a challenge")
+}
+
+/// The file of [`earlier`] with other values for some of its fields.
+pub(crate) fn earlier_with(name: &str, fields: &Value) -> Challenge {
+    let paths = folders::entries(fixtures("fcd44bd1").join("files/challenges"));
+    let mut files = paths.iter().map(|path| serde_json::from_str::<Value>(&fs::read_to_string(path).unwrap()).unwrap());
+    let mut file = files.find(|file| file["name"] == name).expect("a challenge");
+    file.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+    Challenge::from_json(&file.to_string()).expect("a challenge")
 }
 
 pub(super) fn earlier_of_kind(kind: Kind) -> Vec<Challenge> {
@@ -55,16 +60,16 @@ fn with_plan(challenge: &Challenge, plan: &str) -> Scenario {
 }
 
 fn with_every_circumstance(challenge: &Challenge) -> RunSpec {
-    let challenge = with_rules(challenge);
+    let challenge = challenge;
     challenge.initial_run().edited(|scenario| scenario.circumstances = challenge.possible_circumstances())
 }
 
 fn judge_plan(challenge: &Challenge, plan: &str) -> Option<Grade> {
-    with_rules(challenge).judge_run(&simulate(&with_plan(challenge, plan)).expect("a run"))
+    challenge.judge_run(&simulate(&with_plan(challenge, plan)).expect("a run"))
 }
 
 fn judge_hashed(challenge: &Challenge) -> Grade {
-    let challenge = with_rules(challenge);
+    let challenge = challenge;
     challenge
         .judge_fix_or_claim(
             &challenge.initial_run().edited(|scenario| scenario.strategy = Strategy::hashed_key_preset().clone()),
@@ -74,14 +79,14 @@ fn judge_hashed(challenge: &Challenge) -> Grade {
 
 /// Tries every plan within the challenge's limits. `None` if nothing breaks it.
 fn fewest_breaking_faults(challenge: &Challenge) -> Option<u32> {
-    let calls = if challenge.scenario.others.is_empty() { 2 } else { 3 };
+    let calls = if challenge.spec().base_scenario().others.is_empty() { 2 } else { 3 };
     let bounds = Bounds { calls, faults: challenge.faults.get(), ..Bounds::default() };
     let start = with_every_circumstance(challenge);
 
     let mut fewest: Option<u32> = None;
     every_plan(start.settings(), &bounds, |plan, _, _| {
         let fault = Fault { plan: plan.clone(), ..start.base_scenario().fault.clone() };
-        let grade = with_rules(challenge).judge_run(&start.with_fault(fault).simulate().expect("a short run"));
+        let grade = challenge.judge_run(&start.with_fault(fault).simulate().expect("a short run"));
         if grade.is_some_and(|grade| grade.score.is_some()) {
             let faults = u32::try_from(plan.len()).expect("few");
             fewest = Some(fewest.map_or(faults, |fewest| fewest.min(faults)));
@@ -98,7 +103,7 @@ fn every_challenge_starts_unsolved() {
     for challenge in &all {
         let start = simulate(&start(challenge)).expect("a short run");
 
-        assert_eq!(with_rules(challenge).judge_run(&start), None, "{}", challenge.name);
+        assert_eq!(challenge.judge_run(&start), None, "{}", challenge.name);
     }
 }
 
@@ -126,9 +131,9 @@ fn a_strategy_is_unbreakable_or_its_par_is_the_fewest_faults_that_break_it() {
 fn the_true_run_solves_every_diagnosis() {
     for challenge in earlier_of_kind(Kind::Read) {
         let start = simulate(&start(&challenge)).expect("a short run");
-        let truth = with_rules(&challenge).target_run().expect("a short run");
+        let truth = challenge.target_run().expect("a short run");
 
-        let grade = with_rules(&challenge).judge_run(&truth).expect(&challenge.name);
+        let grade = challenge.judge_run(&truth).expect(&challenge.name);
 
         assert_grade(&grade, Mark::Best);
         assert_ne!(facts(&start), facts(&truth), "{}", challenge.name);
@@ -148,7 +153,7 @@ fn every_fix_starts_with_a_flaw_that_can_be_fixed() {
             let worst = simulate(&scenario).expect("a short run").worst();
             assert!(!worst.is_honest(), "{name}: the counterexample must fail, but is {worst}");
         }
-        assert!(with_rules(&challenge).best_fix_score().is_some(), "{name} can be fixed");
+        assert!(challenge.best_fix_score().is_some(), "{name} can be fixed");
     }
 }
 
@@ -222,14 +227,14 @@ fn a_policy_solves_its_challenge_only_after_its_last_flaw_is_fixed() {
     assert_grade(&guessing, Mark::Unsolved);
     assert_contains(&guessing.told, "the outcome is unknown");
     assert!(fixed.score.is_some(), "{}", fixed.told);
-    assert!(fixed.score >= with_rules(&challenge).best_fix_score(), "nothing is better than the best");
+    assert!(fixed.score >= challenge.best_fix_score(), "nothing is better than the best");
 }
 
 /// Under two faults, more attempts mean fewer escalations.
 #[test]
 fn a_correct_policy_is_compared_with_the_best_score() {
     let challenge = earlier("Survive two faults");
-    let par = with_rules(&challenge).best_fix_score().expect("a solvable challenge");
+    let par = challenge.best_fix_score().expect("a solvable challenge");
 
     let grade = submit(&challenge, &start(&challenge));
 
@@ -260,7 +265,7 @@ fn a_late_request_solves_only_the_first_challenge_and_those_about_it() {
 fn only_a_rewording_breaks_the_hashed_key() {
     let hashed = earlier("Break the hashed key");
 
-    every_plan(&start(&hashed), &with_rules(&hashed).search_bounds(), |plan, _, _| {
+    every_plan(&start(&hashed), &hashed.search_bounds(), |plan, _, _| {
         let scenario = Scenario { fault: Fault { plan: plan.clone(), ..start(&hashed).fault }, ..start(&hashed) };
         assert_eq!(submit(&hashed, &scenario).score, None, "{}", plan.describe());
     });
@@ -280,7 +285,7 @@ fn the_hashed_key_fails_every_fix() {
 fn a_challenge_with_other_words_keeps_its_built_in_rules() {
     let hashed = earlier("Break the hashed key");
 
-    let edited = Challenge { ask: Text::new("Go!"), hints: Vec::new(), ..hashed.clone() };
+    let edited = earlier_with("Break the hashed key", &json!({ "ask": "Go!", "hints": [] }));
 
     assert_eq!(fewest_faults_by_search(&hashed), Some(1));
     assert_eq!(fewest_faults_by_search(&edited), Some(1));
@@ -288,10 +293,10 @@ fn a_challenge_with_other_words_keeps_its_built_in_rules() {
 
 #[test]
 fn a_renamed_challenge_loses_its_built_in_rules() {
-    let renamed = |name| Challenge { name: Text::new("Mine"), ..earlier(name) };
+    let renamed = |name| earlier_with(name, &json!({ "name": "Mine" }));
 
     assert_eq!(fewest_faults_by_search(&renamed("Break the hashed key")), None);
-    assert_eq!(with_rules(&renamed("Fix it without keys")).best_fix_score(), None, "no client survives a redelivery");
+    assert_eq!(renamed("Fix it without keys").best_fix_score(), None, "no client survives a redelivery");
 }
 
 #[test]

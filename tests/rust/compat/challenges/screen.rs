@@ -4,7 +4,7 @@ use retryscope::challenge::{Kind, facts};
 use retryscope_screen::internal::screens::challenges::state::{Challenges, Progress};
 use retryscope_screen::internal::theme::Appearance;
 
-use super::grading::{earlier, earlier_of_kind, with_rules};
+use super::grading::{earlier, earlier_of_kind};
 use crate::core::challenges::Mark;
 use crate::support::effort::sampled;
 use crate::support::text::assert_contains;
@@ -57,7 +57,7 @@ fn the_mark_of_a_removed_challenge_stays_in_the_progress() {
 fn the_target_is_shown_in_full_at_60x18() {
     for challenge in earlier_of_kind(Kind::Read) {
         let target: Vec<String> =
-            facts(&with_rules(&challenge).target_run().expect("a short run")).iter().map(ToString::to_string).collect();
+            facts(&challenge.target_run().expect("a short run")).iter().map(ToString::to_string).collect();
 
         let app = open_own(challenge);
 

@@ -5,7 +5,6 @@ use std::fs;
 use retryscope::challenge::Challenge;
 use retryscope::lesson::{Talk, full_text, starter, warnings};
 use retryscope::model::{Scenario, Task};
-use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
@@ -78,7 +77,7 @@ fn a_file_may_name_its_schema_in_a_string() {
         ("lesson schema", starter(), |text| Talk::from_json(text).is_ok()),
         ("schema", &scenario, |text| RunSpec::from_json(text).is_ok()),
         ("schema", &scenario, |text| Scenario::from_json(text).is_ok()),
-        ("challenge schema", challenge, |text| ChallengeSpec::from_json(text).is_ok()),
+        ("challenge schema", challenge, |text| Challenge::from_json(text).is_ok()),
         ("challenge schema", challenge, |text| Challenge::from_json(text).is_ok()),
     ];
     for (command, text, accepts) in readers {

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use retryscope::challenge::Challenge;
 use retryscope::lesson::{Talk, from_str, full_text, quizzes};
 use retryscope::model::{Scenario, Task};
-use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::internal::lesson::quiz_about;
 use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::lesson::state::LessonState;
@@ -104,16 +104,16 @@ fn the_screens_over_a_page_use_the_task_of_the_lesson() {
 fn a_retold_challenge_has_the_same_solution_and_no_payment() {
     let task = Scenario::from_json(TICKET).expect("a scenario").task;
     let solution =
-        |challenge: &ChallengeSpec| (challenge.best_moves().map(|moves| moves.count()), challenge.best_fix_score());
-    let originals = ChallengeSpec::built_in(&Task::default());
-    let retellings = ChallengeSpec::built_in(&task);
+        |challenge: &Challenge| (challenge.best_moves().map(|moves| moves.count()), challenge.best_fix_score());
+    let originals = Challenge::built_in(&Task::default());
+    let retellings = Challenge::built_in(&task);
     for (original, retold) in sampled(originals.iter().zip(&retellings), 5) {
         assert_eq!(solution(retold), solution(original));
     }
 
     for retold in &retellings {
         assert_eq!(retold.initial_run().base_scenario().task, task);
-        let texts = retold.challenge();
+        let texts = retold;
         let words = format!("{:?}", (&texts.name, &texts.ask, &texts.hints, retold.notes(), retold.moral()));
         assert!(["acme", "charg", "pay", "paid", "purchase"].iter().all(|word| !words.contains(word)), "{words}");
     }

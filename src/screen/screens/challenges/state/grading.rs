@@ -13,8 +13,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use retryscope_core::challenge::Kind;
-use retryscope_core::internal::challenge::{ChallengeSpec, GradedSubmission, SearchMonitor};
+use retryscope_core::challenge::{Challenge, Kind};
+use retryscope_core::internal::challenge::{GradedSubmission, SearchMonitor};
 use retryscope_core::internal::spec::RunSpec;
 
 use crate::runs::task::{AnyTask as _, Spawner, Task};
@@ -25,8 +25,8 @@ const CAPACITY: usize = 256;
 /// A cache of the searches' results, so that an equal challenge or submission is not searched again.
 #[derive(Debug, Default)]
 pub(crate) struct GradeCache {
-    pars: ResultCache<ChallengeSpec, Option<usize>>,
-    submissions: ResultCache<(ChallengeSpec, RunSpec), GradedSubmission>,
+    pars: ResultCache<Challenge, Option<usize>>,
+    submissions: ResultCache<(Challenge, RunSpec), GradedSubmission>,
 }
 
 #[derive(Debug, Default)]
@@ -45,19 +45,19 @@ pub(crate) enum FinishedSearch {
 impl Grading {
     /// Starts the search for the par. No search is needed if the challenge's file states the par, or if the player has
     /// to fix an agent (`Kind::Mend`) instead of playing tricks.
-    pub(super) fn start(challenge: &ChallengeSpec, cache: &GradeCache, spawner: &Spawner) -> Self {
+    pub(super) fn start(challenge: &Challenge, cache: &GradeCache, spawner: &Spawner) -> Self {
         let par = challenge.rules().par;
-        if par.is_some() || challenge.challenge().kind == Kind::Mend {
+        if par.is_some() || challenge.kind == Kind::Mend {
             return Self { par, ..Self::default() };
         }
         let slot = cache.pars.slot(challenge.clone());
-        let search = Search::start(challenge, slot, spawner, ChallengeSpec::fewest_tricks);
+        let search = Search::start(challenge, slot, spawner, Challenge::fewest_tricks);
         Self { par_search: Some(search), ..Self::default() }
     }
 
     /// Starts grading a submission. For a fix, `run` has the repaired strategy. For a claim, it has the player's moves
     /// so far.
-    pub(super) fn submit(&mut self, challenge: &ChallengeSpec, run: RunSpec, cache: &GradeCache, spawner: &Spawner) {
+    pub(super) fn submit(&mut self, challenge: &Challenge, run: RunSpec, cache: &GradeCache, spawner: &Spawner) {
         let slot = cache.submissions.slot((challenge.clone(), run.clone()));
         self.submission_search =
             Some(Search::start(challenge, slot, spawner, move |challenge| challenge.judge_fix_or_claim(&run)));
@@ -120,10 +120,10 @@ struct Search<T> {
 impl<T: Clone + Send + 'static> Search<T> {
     /// Takes the result from `slot`, or else searches for it and leaves it there.
     fn start(
-        challenge: &ChallengeSpec,
+        challenge: &Challenge,
         slot: ResultSlot<T>,
         spawner: &Spawner,
-        search: impl FnOnce(&ChallengeSpec) -> T + Send + 'static,
+        search: impl FnOnce(&Challenge) -> T + Send + 'static,
     ) -> Self {
         let monitor = Arc::new(SearchMonitor::default());
         // A cached result needs no worker. This thread must not block, so it only tries the lock.

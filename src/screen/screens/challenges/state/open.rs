@@ -128,7 +128,7 @@ impl Challenges {
 
         let mut new_tricks = offered.to_vec();
         // A `Mend` challenge is solved by changing settings, so it introduces no tricks.
-        for earlier_game in earlier.iter().filter(|other| other.challenge().kind != Kind::Mend) {
+        for earlier_game in earlier.iter().filter(|other| other.kind != Kind::Mend) {
             new_tricks.retain(|trick| !earlier_game.rules().offers_trick(*trick));
         }
         new_tricks

@@ -4,7 +4,6 @@
 
 use ratatui::text::Line;
 use retryscope_core::challenge::{Challenge, Kind, facts};
-use retryscope_core::internal::challenge::ChallengeSpec;
 use retryscope_core::model::number::thousands;
 
 use crate::frame::annotations::AnnouncementTopic;
@@ -20,8 +19,8 @@ pub(super) fn title(challenges: &Challenges) -> String {
 }
 
 /// The ledger and reports that a `read` challenge asks the player to reproduce.
-pub(super) fn result_to_reproduce_text(spec: &ChallengeSpec) -> Option<String> {
-    if spec.challenge().kind != Kind::Read {
+pub(super) fn result_to_reproduce_text(spec: &Challenge) -> Option<String> {
+    if spec.kind != Kind::Read {
         return None;
     }
     let target_run = spec.target_run()?;

@@ -70,7 +70,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>, is_
 fn draw_goal(frame: &mut Frame<'_>, area: Rect, input: &GameInput<'_>) -> Rect {
     let appearance = input.view.appearance;
     let level = input.state.game().level();
-    let goal = format!("Goal: {}", level.challenge().ask);
+    let goal = format!("Goal: {}", level.ask);
     // To draw the goal without margins, tell `draw_headline` that there are no rows to spare.
     let rows_needed_below = usize::from(area.height);
     let below_goal = chrome::draw_headline(frame, area, appearance, &goal, rows_needed_below);
