@@ -119,7 +119,7 @@ fn game_move(bencher: Bencher, (opening, key): (&str, &str)) {
 #[divan::bench(args = SIZES)]
 fn summary(bencher: Bencher, size: (u16, u16)) {
     let mut app = app();
-    app.screen = Screen::Summary;
+    perform(&mut app, Action::Summary);
     draw(bencher, &app, size);
 }
 
@@ -162,7 +162,7 @@ fn playback_page(bencher: Bencher) {
 /// A frame of the summary, while its 16 runs play.
 #[divan::bench(sample_count = 1_000)]
 fn playback_summary(bencher: Bencher) {
-    let mut app = first_page_with(|app| app.screen == Screen::Summary);
+    let mut app = first_page_with(|app| app.drawn_screen() == Screen::Summary);
     let runs: Vec<&Trace> = app.grid().cells().filter_map(|cell| app.grid().run(cell)).map(|run| &**run).collect();
     let schedule = page_schedule(app.lesson_state(), &runs);
     play(bencher, &mut app, &schedule);

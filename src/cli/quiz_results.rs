@@ -73,7 +73,7 @@ impl QuizResults {
 
 /// Saves the open quiz to its `--out` file, or else a workshop's quizzes, if any. Returns a status message.
 pub(super) fn save(app: &App) -> Result<String, String> {
-    let Some(path) = &app.analysis.quiz_out else { return save_workshop(app) };
+    let Some(path) = app.quiz_results_path() else { return save_workshop(app) };
     let results = QuizResults::of(app.lesson_state());
     // Starting the quiz again and paging through it must not erase the audience's answers.
     if results.items.iter().all(|item| item.answered == 0) && path.exists() {

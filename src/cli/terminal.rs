@@ -1,6 +1,5 @@
 //! Set-up shared by the commands that open the TUI.
 
-use std::cell::LazyCell;
 use std::ffi::OsString;
 use std::io::{IsTerminal, stdin, stdout};
 
@@ -23,15 +22,15 @@ use super::{challenge_progress, quick_save, quiz_results};
 pub(super) fn runtime_with_saving(mut app: App) -> Runtime {
     // An app that starts on the list of challenges already has them. Any other app loads the built-in challenges and
     // the saved progress on first use. `Challenges::new` uses the built-in ones if it is given an empty list.
-    if app.screen != Screen::Challenges {
-        app.analysis.challenges = LazyCell::new(|| Challenges::new(Vec::new(), challenge_progress::load_or_default()));
+    if app.drawn_screen() != Screen::Levels {
+        app.load_challenges_with(|| Challenges::new(Vec::new(), challenge_progress::load_or_default()));
     }
     Runtime::new(app, save)
 }
 
 /// Writes the file that the TUI asks for. Returns a sentence for the screen, which is empty if there is nothing to say.
 fn save(app: &App, request: SaveRequest) -> Result<String, String> {
-    let save_run_as_html = || quick_save::save_run(app.trace(), app.look.ascii);
+    let save_run_as_html = || quick_save::save_run(app.trace(), app.appearance().ascii);
     match request {
         SaveRequest::Progress => challenge_progress::save(&app.challenges().progress).map(|()| String::new()),
         SaveRequest::Quiz => quiz_results::save(app),
@@ -50,12 +49,12 @@ fn save(app: &App, request: SaveRequest) -> Result<String, String> {
 
 /// Runs a TUI and returns its exit status.
 pub(super) fn run_tui(mut program: impl Program, options: &LookOptions) -> Result<u8, Failure> {
-    prepare_and_run(options, |choice| screen::run(&mut program, choice))
+    prepare_and_run(options, |choice| terminal::run(&mut program, choice))
 }
 
 /// Like [`run_tui`], with the walkthrough's extras, such as large headlines and the report of a saved quiz.
 pub(super) fn run_walkthrough(runtime: &mut Runtime, options: &LookOptions) -> Result<u8, Failure> {
-    let status = prepare_and_run(options, |choice| screen::run_walkthrough(runtime, choice))?;
+    let status = prepare_and_run(options, |choice| runtime.run_walkthrough(choice))?;
     // Ctrl-C saves an open quiz and quits at once, so no screen has shown the result of that save.
     let unreported_save = result_of_interrupt_save(screen::app_of(runtime));
     match unreported_save {

@@ -57,7 +57,7 @@ impl Film {
         // The HTML page has its own slider. So the run screen is drawn one row taller, and its last row, which holds
         // the progress bar, is cut off.
         let pictures = self.formats.map(|format| {
-            let drawn_rows = if app.screen == Screen::Run { format.rows + 1 } else { format.rows };
+            let drawn_rows = if app.drawn_screen() == Screen::Run { format.rows + 1 } else { format.rows };
             let terminal_size = (format.columns, drawn_rows);
             // Draw the whole terminal, and crop the picture to `format`.
             let shapes = self.palette.draw(app, terminal_size, format);

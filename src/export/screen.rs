@@ -8,7 +8,6 @@ use std::fmt;
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
 use retryscope_screen::internal::app::{self, App, Overlay};
-use retryscope_screen::internal::frame::input::StatusMessage;
 use retryscope_screen::internal::keys::Action;
 use retryscope_screen::internal::keys::step::StepDirection;
 use retryscope_screen::internal::lesson::state::LessonState;
@@ -66,7 +65,7 @@ impl Screen {
             perform(&mut app, *action);
         }
         // That screen opens on its list of questions, and the faults of one message are on its next tab.
-        if app.screen == app::Screen::WhatIf {
+        if app.drawn_screen() == app::Screen::WhatIf {
             perform(&mut app, Action::Tab(StepDirection::Forward));
         }
         app.finish_tasks();
@@ -86,23 +85,22 @@ impl Screen {
             return Ok(app);
         }
         // The app's status message explains why the screen did not open.
-        let status_message = app.told;
-        Err(Unavailable::Refused(match status_message {
-            Some(StatusMessage::Problem(why) | StatusMessage::News(why) | StatusMessage::Elsewhere(why)) => why,
+        Err(Unavailable::Refused(match app.status_message() {
+            Some(message) => message.text().to_owned(),
             None => "It has nothing to show.".to_owned(),
         }))
     }
 
     fn is_open_in(self, app: &App) -> bool {
         match self {
-            Self::Run | Self::Big => app.screen == app::Screen::Run,
-            Self::Summary => app.screen == app::Screen::Summary,
-            Self::Why => app.screen == app::Screen::Why,
-            Self::WhatIf => app.screen == app::Screen::WhatIf,
-            Self::Compare => app.screen == app::Screen::Compare,
-            Self::Details => matches!(app.overlay, Some(Overlay::Details(_))),
-            Self::Cases => app.screen == app::Screen::Cases,
-            Self::Search | Self::Map => app.screen == app::Screen::Evidence,
+            Self::Run | Self::Big => app.drawn_screen() == app::Screen::Run,
+            Self::Summary => app.drawn_screen() == app::Screen::Summary,
+            Self::Why => app.drawn_screen() == app::Screen::Why,
+            Self::WhatIf => app.drawn_screen() == app::Screen::WhatIf,
+            Self::Compare => app.drawn_screen() == app::Screen::Compare,
+            Self::Details => matches!(app.overlay(), Some(Overlay::Details(_))),
+            Self::Cases => app.drawn_screen() == app::Screen::Incidents,
+            Self::Search | Self::Map => app.drawn_screen() == app::Screen::Search,
         }
     }
 }

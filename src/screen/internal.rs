@@ -11,7 +11,6 @@ use retryscope_core::internal::challenge::Game;
 use retryscope_core::internal::spec::RunSpec;
 
 use crate::app::App;
-use crate::app::player::enable_animation;
 use crate::keys::{Action, ControlFlow};
 use crate::lesson::quiz_score::QuestionScore;
 use crate::lesson::state::LessonState;
@@ -22,7 +21,6 @@ use crate::screens::game::buttons::GameButton;
 use crate::screens::run::tried_fixes::TriedFixes;
 use crate::screens::summary::view as summary;
 use crate::terminal::runtime::Runtime;
-use crate::terminal::{Program, ProgramExtensions, ThemeChoice};
 
 macro_rules! mirror {
     ($($module:ident),*) => { $(pub mod $module { pub use crate::$module::*; })* };
@@ -30,20 +28,6 @@ macro_rules! mirror {
 mirror!(app, explain, frame, keys, lesson, runs, screens, terminal, theme, widgets);
 
 // Running in a terminal
-
-/// Runs a program until it quits. `choice` says whether a terminal with a light background gets the light theme.
-pub fn run(program: &mut impl Program, choice: ThemeChoice) -> Result<u8, terminal::Error> {
-    terminal::run_with(program, choice, &ProgramExtensions::none())
-}
-
-/// Like [`run`], for the walkthrough. Each new page redraws even the unchanged cells, and headlines are in double size
-/// if the terminal supports that.
-pub fn run_walkthrough(runtime: &mut Runtime, choice: ThemeChoice) -> Result<u8, terminal::Error> {
-    // If the user's scenario has a crash or a reworded retry, apply it to every strategy, for a fair comparison.
-    runtime.app_mut().share_crash_and_rewording();
-    enable_animation(runtime.app_mut());
-    terminal::run_with(runtime, choice, &Runtime::EXTENSIONS)
-}
 
 pub const fn app_of(runtime: &mut Runtime) -> &mut App {
     runtime.app_mut()
@@ -161,7 +145,7 @@ pub fn set_given_answers(
     contract: &retryscope_core::model::Contract,
     given: retryscope_core::internal::advise::GivenAnswers,
 ) {
-    if let Some(advising) = &mut app.analysis.advising {
+    if let Some(advising) = app.advice_state_mut() {
         advising.set_given_answers(contract, given);
     }
 }

@@ -6,7 +6,7 @@
 //! At start-up, *queries* ask the terminal whether its background is light, whether it is limited to ASCII, and whether
 //! it can draw a line in double size. The replies arrive later as input, and the event loop passes them on.
 //!
-//! Start reading at `run_with`, and then `event_loop.rs`. `runtime.rs` connects the app to its files.
+//! Start reading at [`run`], and then `event_loop.rs`. `runtime.rs` connects the app to its files.
 
 mod double_lines;
 mod event_loop;
@@ -39,11 +39,20 @@ use crate::theme::Appearance;
 
 /// A full-screen program that the event loop drives.
 pub trait Program {
-    /// Renders the current state. Not called while the terminal has zero size.
-    fn draw(&self, frame: &mut Frame<'_>);
+    /// Renders the current state. Not called while the terminal has zero size. If the frame has a line in double
+    /// size, this returns the top row of that line.
+    fn draw(&self, frame: &mut Frame<'_>) -> Option<u16>;
 
-    /// Handles a key press or repeat.
-    fn key(&mut self, key: KeyEvent) -> ControlFlow;
+    /// Handles a key press or repeat. `repeated_after` is the time since the previous key, if that was the same one.
+    fn key(&mut self, key: KeyEvent, repeated_after: Option<Duration>) -> ControlFlow;
+
+    /// The lesson page on screen. Each new page is drawn in full, which repairs a terminal that was cleared.
+    fn page(&self) -> Option<Page> {
+        None
+    }
+
+    /// Called once the terminal has shown that it can draw a line in double size.
+    fn enable_double_lines(&mut self) {}
 
     /// Handles a left click on a cell, counted from 0.
     fn click(&mut self, _at: Position) -> ControlFlow {
@@ -70,30 +79,6 @@ pub trait Program {
 
     /// The time until the next animation step (at least 10 ms), or `None` to sleep until there is input.
     fn wake(&self) -> Option<Duration>;
-}
-
-/// Further methods of a program. [`Program`] is released API, and cannot gain them.
-pub(crate) struct ProgramExtensions<P> {
-    /// The lesson page on screen. Each new page is drawn in full, which repairs a terminal that was cleared.
-    page: fn(&P) -> Option<Page>,
-    /// Replaces [`Program::key`]. To detect a held key, it also gets the time since the previous key, if that was
-    /// the same one.
-    key: fn(&mut P, KeyEvent, Option<Duration>) -> ControlFlow,
-    /// Called once the terminal has shown that it can draw a line in double size.
-    enable_double_lines: fn(&mut P),
-    /// Replaces [`Program::draw`]. If the frame has a line in double size, this returns the top row of that line.
-    draw: fn(&P, &mut Frame<'_>) -> Option<u16>,
-}
-
-impl<P: Program> ProgramExtensions<P> {
-    /// The extensions of a program that has only the methods of [`Program`].
-    pub(crate) fn none() -> Self {
-        let draw = |program: &P, frame: &mut Frame<'_>| {
-            program.draw(frame);
-            None
-        };
-        Self { page: |_| None, key: |program, key, _| program.key(key), enable_double_lines: |_| {}, draw }
-    }
 }
 
 /// Whether the terminal's background may change the theme that a program starts with.
@@ -133,11 +118,7 @@ fn context(problem: &'static str) -> impl Fn(io::Error) -> Error {
 
 /// Runs a program until it quits, and returns its exit status. `theme_choice` says what a light terminal does to the
 /// theme.
-pub(crate) fn run_with<P: Program>(
-    program: &mut P,
-    theme_choice: ThemeChoice,
-    extensions: &ProgramExtensions<P>,
-) -> Result<u8, Error> {
+pub fn run(program: &mut impl Program, theme_choice: ThemeChoice) -> Result<u8, Error> {
     let inbox = Inbox::open().map_err(context(CANNOT_START))?;
     panics::restore_on_panic();
 
@@ -146,7 +127,7 @@ pub(crate) fn run_with<P: Program>(
     let queried_at = Instant::now();
     // The closure drops `screen` when it returns, which restores the terminal.
     let result = opened.map_err(context(CANNOT_SET_UP)).and_then(|mut screen| {
-        let status = event_loop(program, &mut screen, &inbox, theme_choice, extensions)?;
+        let status = event_loop(program, &mut screen, &inbox, theme_choice)?;
         thread::sleep(QUERY_TIMEOUT.saturating_sub(queried_at.elapsed()));
         Ok(status)
     });

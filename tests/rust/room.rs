@@ -298,7 +298,7 @@ fn votes_stay_hidden_until_shown_and_a_second_round_follows() {
         insta::assert_snapshot!(format!("join-{}x{}", size.0, size.1), page);
     }
     act(&mut app, Action::PageForward);
-    assert_eq!(app.overlay, None, "any key continues");
+    assert_eq!(app.overlay(), None, "any key continues");
     while app.lesson().expect("the lesson").beat().question.is_none() {
         act(&mut app, Action::PageForward);
     }
@@ -356,7 +356,7 @@ fn votes_stay_hidden_until_shown_and_a_second_round_follows() {
     }
     assert_eq!(counted(&app), "1 1");
     act(&mut app, Action::ShowJoinAddress);
-    assert_eq!(app.overlay, Some(Overlay::Join), "a key shows how to join");
+    assert_eq!(app.overlay(), Some(Overlay::Join), "a key shows how to join");
     // Home clears the votes only on the second press, and its first leaves the vote open.
     act(&mut app, Action::Close);
     let page = app.lesson_state().page();
@@ -425,7 +425,7 @@ fn voting_waits_for_the_join_screen_and_quitting_needs_confirmation() {
     assert!(is_open());
     act(&mut app, Action::ShowJoinAddress);
     assert!(is_open(), "showing the join screen again keeps it open");
-    assert_eq!((act(&mut app, Action::Quit), app.overlay), (ControlFlow::Continue, None));
+    assert_eq!((act(&mut app, Action::Quit), app.overlay()), (ControlFlow::Continue, None));
     assert!(screen(&app, 80, 24).contains("Press q again to quit"));
     act(&mut app, Action::Nth(0));
     assert_eq!(act(&mut app, Action::Quit), ControlFlow::Continue, "something else was pressed between");
@@ -467,8 +467,8 @@ fn the_join_key_looks_for_the_address_again_and_offers_the_others() {
 
     let mut shown_after = |keys: &str| {
         press_unchecked(&mut app, keys);
-        assert_eq!(app.overlay, Some(Overlay::Join));
-        app.analysis.phones.as_ref().unwrap().address.clone()
+        assert_eq!(app.overlay(), Some(Overlay::Join));
+        app.phones().unwrap().address.clone()
     };
     assert_eq!(shown_after("k"), "http://10.8.0.6:4243");
     hosts.borrow_mut().push("172.17.0.1");

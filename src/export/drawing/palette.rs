@@ -51,7 +51,7 @@ impl Palette {
     /// `grid.rows` lines of the screen.
     pub(in crate::export) fn draw(&mut self, app: &mut App, size: (u16, u16), grid: GridSize) -> Vec<Shape> {
         // The Evidence screen has a map of outcomes. Round corners would leave notches in its coloured regions.
-        let corners = if app.screen == app::Screen::Evidence { Corners::Square } else { Corners::Round };
+        let corners = if app.drawn_screen() == app::Screen::Search { Corners::Square } else { Corners::Round };
         let picture = render_in_theme(app, self.themes[FIRST_THEME], size);
         let shapes = shapes(&picture, grid, self.background_colour(), corners);
 
@@ -145,9 +145,9 @@ pub(in crate::export) fn css_variables() -> String {
 }
 
 fn render_in_theme(app: &mut App, theme: Theme, size: (u16, u16)) -> Picture {
-    let original = std::mem::replace(&mut app.look.theme, theme);
+    let original = std::mem::replace(&mut app.appearance_mut().theme, theme);
     let picture = Picture::of(app, size);
-    app.look.theme = original;
+    app.appearance_mut().theme = original;
     picture
 }
 

@@ -89,7 +89,7 @@ pub(super) fn capture_step(app: &mut App, film: &mut Film, frame: Frame) -> Step
     let is_question = lesson.page().kind == PageKind::Question;
     let is_stopped_within_instant = frame.position.event_limit.is_some();
     let caption_reveals_too_much = hides_column || shows_chat || is_question || is_stopped_within_instant;
-    let shows_single_run = app.screen == Screen::Run;
+    let shows_single_run = app.drawn_screen() == Screen::Run;
     if caption_reveals_too_much || !shows_single_run {
         step.caption = String::new();
         step.tone = "";

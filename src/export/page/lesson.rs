@@ -100,7 +100,7 @@ pub(super) fn visit_pages(state: &LessonState, ascii: bool, mut visit: impl FnMu
     let mut app = App::with_lesson(state.clone(), Appearance { ascii, ..Appearance::default() })
         .map_err(|error| error.to_string())?;
     // The app draws only its picture, because the text and the controls are HTML.
-    app.medium = Medium::Page;
+    app.replace_medium(Medium::Page);
     let mut visit_until_end = |app: &mut App| {
         visit(app);
         while !app.lesson_state().is_at_end() && turn_page(app) {
@@ -118,7 +118,7 @@ pub(super) fn visit_pages(state: &LessonState, ascii: bool, mut visit: impl FnMu
 }
 
 pub(super) fn is_summary(app: &App) -> bool {
-    app.screen == Screen::Summary && app.slide().is_none()
+    app.drawn_screen() == Screen::Summary && app.slide().is_none()
 }
 
 /// The CSS classes of the page's section.

@@ -98,7 +98,7 @@ fn section_id(scenario: &Scenario) -> String {
 pub(super) fn render_into_film(film: &mut Film, run: &Trace, title: &str, ascii: bool) -> Result<Element, String> {
     let mut app = App::showing(run.clone(), LessonState::built_in(), Appearance { ascii, ..Appearance::default() });
     // The app draws only its picture, because the text and the controls are HTML.
-    app.medium = Medium::Page;
+    app.replace_medium(Medium::Page);
     let frames = run_frames(run, Ticks::ForStepping)?;
     let steps: Vec<_> = frames.into_iter().map(|frame| film.capture(&mut app, frame)).collect();
 

@@ -89,7 +89,7 @@ fn record(app: &mut App, frames: &[Frame], grid: GridSize, palette: &mut Palette
     let mut foregrounds = VisibilityLog::new();
     let mut captions = VisibilityLog::new();
 
-    let original_medium = std::mem::replace(&mut app.medium, Medium::Page);
+    let original_medium = app.replace_medium(Medium::Page);
     // Of several frames within a millisecond, only the last can be seen.
     for frame in frames.chunk_by(|one, next| one.start_ms() == next.start_ms()).filter_map(<[_]>::last) {
         let now_ms = frame.start_ms();
@@ -104,7 +104,7 @@ fn record(app: &mut App, frames: &[Frame], grid: GridSize, palette: &mut Palette
             captions.show_only(now_ms, [(palette.add_role(role), caption)]);
         }
     }
-    app.medium = original_medium;
+    app.replace_medium(original_medium);
 
     let total_ms = frames.last().map_or(0, |frame| frame.start_ms()) + LAST_FRAME_MS;
     Recording {

@@ -76,7 +76,7 @@ impl App {
 
         // A phone needs a seat to play the levels, so open the seats before publishing. If opening fails, publish
         // anyway, and show the error to the host.
-        let new_seats = needs_seats.then(|| workshop.open_seats(&self.analysis.challenges));
+        let new_seats = needs_seats.then(|| workshop.open_seats(&self.challenges));
         workshop.publish(broadcast);
         match new_seats {
             Some(Ok(audience)) => start_hosting(self, audience),

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use super::App;
-use super::place::{PlaceOrigin, PlaceView};
+use super::place::PlaceOrigin;
 use super::role::WorkshopRole;
 use super::workshop::restored_quizzes;
+use super::{App, Screen};
 use crate::lesson::state::LessonState;
 use crate::lesson::workshop::{Checkpoint, Part, WorkshopQuiz};
 
@@ -46,7 +46,7 @@ impl App {
         self.lesson_or_quiz.locked = false;
         self.talk.elapsed = Duration::ZERO;
         self.load_page_at_end();
-        if let Some(phones) = &mut self.analysis.phones {
+        if let Some(phones) = &mut self.phones {
             // Close the vote now, so that no phone can vote after `start_afresh` below has cleared the votes.
             phones.close_vote(&mut self.lesson_or_quiz);
         }
@@ -75,7 +75,7 @@ pub fn resume_workshop(app: &mut App, checkpoint: &Checkpoint) -> bool {
     // The server opens the players' seats only once the levels have been shown. So retrace the host's path: to the
     // levels, back to the lesson, and into a quiz. `sync_phones` tells the server of each move.
     if checkpoint.has_seats {
-        app.open_view(PlaceView::Levels);
+        app.open_place(Screen::Levels);
         app.sync_phones();
     }
     if checkpoint.part != Part::Levels {

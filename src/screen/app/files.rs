@@ -4,7 +4,7 @@
 use retryscope_core::internal::spec::RunSpec;
 
 use super::App;
-use super::place::{PlaceOrigin, PlaceView};
+use super::place::{PlaceOrigin, ScreenState};
 use super::switching::run_not_shown_message;
 use crate::runs::grid::Grid;
 use crate::screens::reply::SaveRequest;
@@ -13,6 +13,11 @@ impl App {
     /// Whether to reload the scenario file when it changes. Lessons and challenges have their own runs.
     pub fn follows_file(&self) -> bool {
         !self.is_on_lesson_page() && self.challenges().open.is_none()
+    }
+
+    /// Whether the last saved version of the scenario file is invalid.
+    pub const fn is_file_invalid(&self) -> bool {
+        self.file_is_wrong
     }
 
     pub fn reload_spec(&mut self, spec: Result<RunSpec, String>) {
@@ -25,11 +30,7 @@ impl App {
             }
         };
 
-        self.sync_stack_with_screen_field();
-
-        // The steps below rebuild the screen. Remember its clock, and whether it compares strategies or faults.
         let clock_time = self.clock_time();
-        let comparison_axis = self.analysis.compare.as_ref().map(|compare| compare.by);
 
         let result = self.show_reloaded_run(spec);
         self.file_is_wrong = result.is_err();
@@ -39,18 +40,22 @@ impl App {
         }
 
         self.pause_at(clock_time.min(self.trace().end()));
-        // Esc returns to earlier screens, which still show the old scenario. Replace those screens, unless a user of
-        // the library has forced the reload during a lesson or a challenge.
+        // Esc returns to earlier screens, which still show the old scenario. A lesson or a challenge keeps its own.
         if self.follows_file() {
             self.make_escape_lead_to_reloaded_run();
         }
 
-        match (self.active_view(), comparison_axis) {
+        match &self.places.top().state {
             // Leave the error message on screen.
-            (PlaceView::Editor, _) if self.file_is_wrong => {}
-            (PlaceView::Editor, _) => self.show_in_caption("Reloaded the saved file. Press u to undo."),
-            (PlaceView::Compare, Some(axis)) => self.prepare_comparison(axis),
-            _ => self.prepare_screen_state(),
+            ScreenState::Editor(_) if self.file_is_wrong => {}
+            ScreenState::Editor(_) => self.show_in_caption("Reloaded the saved file. Press u to undo."),
+            ScreenState::Compare(comparison) => self.prepare_comparison(comparison.by),
+            ScreenState::Why(_) | ScreenState::WhatIf(_) => {
+                let grid = self.grid().clone();
+                self.places.top_mut().state = self.new_screen_state(self.active_screen(), &grid, self.clock_time());
+                self.prepare_screen();
+            }
+            _ => self.prepare_screen(),
         }
         self.update_background_tasks();
     }
@@ -60,9 +65,8 @@ impl App {
     fn show_reloaded_run(&mut self, spec: RunSpec) -> Result<(), String> {
         // The editor keeps its undo history even after its screen has closed. If that history is about the run on
         // screen, add the reload as one more edit, so that the user can undo the reload.
-        if let Some(editor) = &mut self.analysis.edit
-            && editor.spec() == self.places.top().grid().current_spec()
-        {
+        let run_on_screen = self.spec().clone();
+        if let Some(editor) = self.editor_state_mut().filter(|editor| *editor.spec() == run_on_screen) {
             editor.replace_spec(spec.clone());
             self.places.top_mut().remember_scenario_file(spec);
             return self.try_show_run_from_editor().map_err(|error| format!("Not shown: {error}."));

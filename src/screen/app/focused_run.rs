@@ -9,23 +9,23 @@ use retryscope_core::internal::what_if::RunChange;
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
 
-use super::App;
-use super::place::{Place, PlaceOrigin, PlaceView};
+use super::place::{Place, PlaceOrigin, ScreenState};
+use super::{App, Screen};
 use crate::runs::grid::{Cell, Grid};
 
 impl App {
-    /// Builds the place for a screen that is about to open. The focused run becomes that place's current run.
-    pub(super) fn new_place_for_focused_run(&self, view: PlaceView) -> Place {
+    /// Builds a place with the run screen, whose current run is the focused run.
+    pub(super) fn new_place_for_focused_run(&self) -> Place {
         if self.current_game().is_some_and(|game| !game.is_over()) {
             // The exception is a game in progress, whose run is unfinished. Use the runs of the previous screen.
             let previous_place = self.places.below_or_root();
-            return Place::new(view, previous_place.grid().clone(), Time::ZERO);
+            return Place::new(ScreenState::Run, previous_place.grid().clone(), Time::ZERO);
         }
 
         // The run of a finished game, or one from the list of incidents, is in no grid yet. Build a grid around it.
-        if matches!(self.active_view(), PlaceView::Game | PlaceView::Incidents) {
+        if matches!(self.active_screen(), Screen::Game | Screen::Incidents) {
             let focused = self.focused_run();
-            return Place::new(view, Grid::with_presets_adapted_to(focused.spec()), focused.end());
+            return Place::new(ScreenState::Run, Grid::with_presets_adapted_to(focused.spec()), focused.end());
         }
 
         // A cell has no run if its simulation has exceeded the event limit.
@@ -37,7 +37,7 @@ impl App {
             None => self.clock_time().min(self.end_of_run()),
         };
 
-        let mut place = Place::new(view, grid, clock_time);
+        let mut place = Place::new(ScreenState::Run, grid, clock_time);
         // A pane beside the run can show the code of either the harness or the service. Keep the user's choice.
         place.set_code_subject(self.places.top().run_state().code_subject);
         place
@@ -50,9 +50,9 @@ impl App {
     /// | The summary, or "Compare" | The run under the cursor |
     /// | Any other | The *current* run, `trace()`, which is the run of the grid that was opened last |
     pub(super) fn focused_run(&self) -> &Trace {
-        let selected = match self.drawn_view() {
-            PlaceView::Game => self.current_game().map(Game::trace),
-            PlaceView::Incidents => self.incidents_screen().selected_run(),
+        let selected = match self.drawn_screen() {
+            Screen::Game => self.current_game().map(Game::trace),
+            Screen::Incidents => self.incidents.selected_run(),
             _ => self.cell_under_cursor().and_then(|cell| self.grid().run(cell)).map(|run| &**run),
         };
         selected.unwrap_or_else(|| self.trace())
@@ -60,10 +60,10 @@ impl App {
 
     /// `None` if the screen has no cursor on a cell of the grid.
     fn cell_under_cursor(&self) -> Option<Cell> {
-        match self.active_view() {
-            PlaceView::Summary => Some(self.grid().cursor()),
-            PlaceView::LessonPage if self.is_on_selectable_summary() => Some(self.grid().cursor()),
-            PlaceView::Compare => {
+        match self.active_screen() {
+            Screen::Summary => Some(self.grid().cursor()),
+            Screen::LessonPage if self.is_on_selectable_summary() => Some(self.grid().cursor()),
+            Screen::Compare => {
                 let comparison = self.compared_runs()?;
                 let selected_row = &comparison.rows[comparison.row];
                 selected_row.cell
@@ -75,14 +75,14 @@ impl App {
 
 // Opening a single run.
 impl App {
-    /// Opens a run from a list, such as the incidents, paused at its start. `view` is the screen that will show it.
-    pub(super) fn open_run(&mut self, view: PlaceView, origin: PlaceOrigin, run: &RunSpec) {
+    /// Opens a run from a list, such as the incidents, paused at its start. `state` is the screen that will show it.
+    pub(super) fn open_run(&mut self, state: ScreenState, origin: PlaceOrigin, run: &RunSpec) {
         // Reuse the current grid if it has the run, unless the user has switched its contract. A grid that was switched
         // from contract A to B remembers A, so "reset the contract" would give A to a run that was opened with B.
         let grid = self.grid();
         let reusable_cell = if grid.is_contract_switched() { None } else { grid.cell_of(run) };
 
-        self.push_place(Place::new(view, grid.clone(), Time::ZERO).opened_by(origin));
+        self.push_place(Place::new(state, grid.clone(), Time::ZERO).opened_by(origin));
         match reusable_cell {
             Some(cell) => self.switch_run_keeping_clock(cell),
             None => self.replace_grid_and_rewind(Grid::with_presets_adapted_to(run)),
@@ -103,7 +103,7 @@ impl App {
         let is_resuming = self.grid().cursor() == last_opened_cell && !self.is_current_run_over();
         let restarts = self.shows_summary() && !is_resuming;
 
-        self.push_place(self.new_place_for_focused_run(PlaceView::Run));
+        self.push_place(self.new_place_for_focused_run());
         if restarts {
             self.pause_at(Time::ZERO);
         }
@@ -122,7 +122,10 @@ impl App {
         let opens_summary = self.shows_summary() && !summary_has_cursor;
         let restarts = self.lesson_or_quiz.is_title_page() || summary_has_cursor;
 
-        let place = self.new_place_for_focused_run(if opens_summary { PlaceView::Summary } else { PlaceView::Run });
+        let mut place = self.new_place_for_focused_run();
+        if opens_summary {
+            place.state = ScreenState::Summary;
+        }
         self.push_place(place.opened_by(PlaceOrigin::ExploredPage));
         if restarts {
             self.pause_at(Time::ZERO);
@@ -132,7 +135,7 @@ impl App {
     /// Shows the changed run in place of the "What if" screen, so that Esc returns to the unchanged run.
     pub(super) fn open_what_if_run(&mut self, change: &RunChange) {
         let changed_grid = self.grid().with_change(change);
-        let place = Place::new(PlaceView::Run, changed_grid, Time::ZERO);
+        let place = Place::new(ScreenState::Run, changed_grid, Time::ZERO);
         self.replace_top(place.opened_by(PlaceOrigin::WhatIfQuestion));
     }
 }

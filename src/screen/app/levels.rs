@@ -1,50 +1,45 @@
 //! Opens, grades and closes the levels of the game, which the code also calls challenges.
 
+use std::cell::LazyCell;
+
 use super::App;
-use super::place::{PlaceOrigin, PlaceView};
+use super::place::{PlaceOrigin, ScreenState};
 use crate::screens::challenges::actions::{self as challenges, GradeAndRun};
 use crate::screens::challenges::state::Challenges;
-use crate::screens::editor::state::Edit;
 use crate::screens::reply::SaveRequest;
 
 impl App {
     /// Makes the list of challenges the first screen.
     pub fn show_challenges(&mut self, challenges: Challenges) {
-        self.reset_stack_to(PlaceView::Levels);
-        *self.analysis.challenges = challenges;
+        self.reset_stack_to(ScreenState::Levels);
+        *self.challenges = challenges;
+    }
+
+    /// Sets how the challenges and the saved progress are loaded, on first use.
+    pub fn load_challenges_with(&mut self, load: fn() -> Challenges) {
+        self.challenges = LazyCell::new(load);
     }
 
     /// Opens the selected challenge at its start. Then restores any unfinished edit (the *draft*) or game.
     ///
     /// A player can leave a level with half a fix, and finds that edit again on coming back.
     pub(super) fn open_challenge(&mut self) {
-        let challenges = &mut *self.analysis.challenges;
-        let start = challenges.selected_spec().initial_run();
-        let editable_part = challenges.selected_spec().open_part();
-        let draft = challenges.take_draft();
+        let start = self.challenges.selected_spec().initial_run();
+        let draft = self.challenges.take_draft();
 
-        self.open_run(self.view_of_challenge(), PlaceOrigin::Ordinary, &start);
+        self.open_run(self.new_level_state(), PlaceOrigin::Ordinary, &start);
         self.set_clock(self.trace().end());
-        self.analysis.edit = Some(Edit::from_spec(&start, editable_part));
         // This also resumes any unfinished game.
-        self.analysis.challenges.open_selected(&self.spawner);
+        self.challenges.open_selected(&self.spawner);
 
-        if draft.is_some() {
-            self.analysis.edit = draft;
+        if let (Some(draft), Some(editor)) = (draft, self.editor_state_mut()) {
+            *editor = draft;
             self.show_run_from_editor();
         }
         // A restored game already has moves, so bring its grade up to date.
         if self.challenges().game_on_screen().is_some() {
-            self.analysis.challenges.record_game_grade();
+            self.challenges.record_game_grade();
         }
-    }
-
-    /// Keeps any unfinished work on the challenge whose screen has been closed.
-    pub(super) fn close_challenge(&mut self) {
-        if let Some(edit) = self.analysis.edit.take() {
-            self.analysis.challenges.keep_draft(edit);
-        }
-        self.analysis.challenges.close();
     }
 }
 
@@ -63,11 +58,10 @@ impl App {
     /// Records the results of the level's searches that have ended.
     pub(super) fn collect_grades(&mut self) {
         while self.awaits_grade_or_par()
-            && let Some(finished) = self.analysis.challenges.grading.poll()
+            && let Some(finished) = self.challenges.grading.poll()
         {
-            // Every open level has an editor, which holds the level's scenario with the player's changes.
-            if let Some(editor) = &mut self.analysis.edit
-                && let Some(graded) = challenges::apply_finished_search(&mut self.analysis.challenges, editor, finished)
+            if let ScreenState::Game(editor) | ScreenState::Fix(editor) = &mut self.places.top_mut().state
+                && let Some(graded) = challenges::apply_finished_search(&mut self.challenges, editor, finished)
             {
                 self.apply_grade(graded);
             }
@@ -90,18 +84,18 @@ impl App {
             && self.replace_current_run(failing_run.spec()).is_ok()
         {
             self.pause_at(self.trace().end());
-            self.analysis.challenges.failure_outside_level_rules = Some(failing_run);
+            self.challenges.failure_outside_level_rules = Some(failing_run);
         }
 
         // Showing a failing run clears the level's grade, so record the new grade last.
-        let has_new_progress = self.analysis.challenges.record_grade(Some(grade));
+        let has_new_progress = self.challenges.record_grade(Some(grade));
         if has_new_progress {
             self.save_request = Some(SaveRequest::Progress);
         }
     }
 
     pub(super) fn grade_edit_and_show_ending(&mut self) {
-        let has_new_progress = self.analysis.challenges.grade_run(self.places.top().grid().current_run());
+        let has_new_progress = self.challenges.grade_run(self.places.top().grid().current_run());
         if has_new_progress {
             self.save_request = Some(SaveRequest::Progress);
         }

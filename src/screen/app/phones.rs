@@ -9,7 +9,7 @@ use crate::lesson::voting::Phones;
 impl App {
     /// Lets a room vote on the lesson's questions, and shows how to join.
     pub fn open_room(&mut self, phones: Phones) {
-        self.analysis.phones = Some(phones);
+        self.phones = Some(phones);
         self.lesson_or_quiz.room = true;
         self.lesson_or_quiz.phones = true;
         self.overlay = Some(Overlay::Join);
@@ -21,7 +21,7 @@ impl App {
         self.collect_votes();
         // Phones show the result only once the answer has finished playing.
         let is_revealed = self.lesson_or_quiz.page().kind == PageKind::Answer && !self.places.is_page_on_first_play();
-        if let Some(phones) = &mut self.analysis.phones {
+        if let Some(phones) = &mut self.phones {
             phones.show_answer(&self.lesson_or_quiz, is_revealed);
         }
         self.sync_workshop();
@@ -30,7 +30,7 @@ impl App {
     /// Opens or closes the vote on the current question, and collects the votes.
     pub(super) fn collect_votes(&mut self) {
         let is_shown = self.may_phones_show_page();
-        if let Some(phones) = &mut self.analysis.phones {
+        if let Some(phones) = &mut self.phones {
             phones.sync(&mut self.lesson_or_quiz, is_shown);
         }
     }
@@ -57,7 +57,7 @@ impl App {
     pub(super) fn forget_votes(&mut self) {
         if let Some(workshop) = &mut self.workshop {
             workshop.forget_votes(&self.lesson_or_quiz);
-        } else if let Some(phones) = self.phones_mut() {
+        } else if let Some(phones) = &mut self.phones {
             phones.ballot.forget();
         }
     }
@@ -71,7 +71,7 @@ impl App {
     pub(super) fn show_join_screen(&mut self) {
         let was_shown = self.overlay == Some(Overlay::Join);
         self.open_overlay(Overlay::Join);
-        if let Some(phones) = self.phones_mut() {
+        if let Some(phones) = &mut self.phones {
             phones.refresh_address(was_shown);
         }
         // The list of the game's levels shows this address too.

@@ -1,32 +1,35 @@
-//! A *place* is one open screen, with its runs and its clock. [`super::places`] has the stack of them.
+//! A *place* is one open screen, with its state, its runs and its clock. [`super::places`] has the stack of them.
 
 use std::sync::Arc;
 
-use retryscope_core::internal::circumstance::Rewording;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Time;
 use retryscope_core::sim::TooManyEvents;
 use retryscope_core::trace::Trace;
 
+use super::Screen;
 use super::playhead::Playhead;
 use crate::keys::Action;
 use crate::lesson::state::LessonState;
 use crate::lesson::status::SummaryCursor;
 use crate::runs::grid::{Cell, Grid};
-use crate::runs::message_faults::WhatIf as MessageFaults;
+use crate::screens::compare::state::Compare;
+use crate::screens::editor::state::Edit;
 use crate::screens::reply::ScreenReply;
 use crate::screens::run::state::{CodeSubject, RunState};
-use crate::screens::what_if::state::QuestionList;
-use crate::screens::{summary, what_if};
+use crate::screens::summary;
+use crate::screens::what_if::state::WhatIf;
+use crate::screens::why::state::Why;
 
 #[derive(Debug)]
 pub(super) struct Place {
-    view: PlaceView,
+    pub(super) state: ScreenState,
     origin: PlaceOrigin,
-    grid: Grid,
+    pub(super) grid: Grid,
     pub(super) playhead: Playhead,
     run_state: RunState,
-    what_if_questions: Option<QuestionList>,
+    /// Cleared above a lesson page that hides the [future](super::App::shows_future), such as a question.
+    pub(super) shows_future: bool,
     has_moved_summary_cursor: bool,
 }
 
@@ -39,26 +42,25 @@ pub(super) struct PageContents {
     has_moved_summary_cursor: bool,
 }
 
-/// The kind of screen that a place shows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum PlaceView {
-    /// A page of the lesson or of a quiz.
-    LessonPage,
+/// A [`Screen`], with the state that lasts as long as its place. State that outlives a place is a field of the app.
+#[derive(Debug)]
+pub(super) enum ScreenState {
+    /// `comparison` is set if the page shows several runs side by side.
+    LessonPage {
+        comparison: Option<Compare>,
+    },
     Run,
     Summary,
     Incidents,
-    Why,
-    WhatIf,
-    Compare,
-    /// The screen with the tabs "Search" and "Map".
+    Why(Why),
+    WhatIf(WhatIf),
+    Compare(Compare),
     Search,
-    Editor,
-    /// The list of challenges.
+    Editor(Edit),
     Levels,
-    /// A challenge in which the player breaks a strategy, or reproduces a ledger.
-    Game,
-    /// A challenge in which the player fixes a strategy.
-    Fix,
+    /// The editor holds the level's scenario, with the player's changes.
+    Game(Edit),
+    Fix(Edit),
     Advice,
 }
 
@@ -101,14 +103,14 @@ impl PlaceOrigin {
 }
 
 impl Place {
-    pub(super) fn new(view: PlaceView, grid: Grid, clock_time: Time) -> Self {
+    pub(super) fn new(state: ScreenState, grid: Grid, clock_time: Time) -> Self {
         Self {
-            view,
+            state,
             origin: PlaceOrigin::Ordinary,
             grid,
             playhead: Playhead::at(clock_time),
             run_state: RunState::default(),
-            what_if_questions: None,
+            shows_future: true,
             has_moved_summary_cursor: false,
         }
     }
@@ -117,16 +119,39 @@ impl Place {
         Self { origin, ..self }
     }
 
-    pub(super) const fn view(&self) -> PlaceView {
-        self.view
+    pub(super) const fn screen(&self) -> Screen {
+        match self.state {
+            ScreenState::LessonPage { .. } => Screen::LessonPage,
+            ScreenState::Run => Screen::Run,
+            ScreenState::Summary => Screen::Summary,
+            ScreenState::Incidents => Screen::Incidents,
+            ScreenState::Why(_) => Screen::Why,
+            ScreenState::WhatIf(_) => Screen::WhatIf,
+            ScreenState::Compare(_) => Screen::Compare,
+            ScreenState::Search => Screen::Search,
+            ScreenState::Editor(_) => Screen::Editor,
+            ScreenState::Levels => Screen::Levels,
+            ScreenState::Game(_) => Screen::Game,
+            ScreenState::Fix(_) => Screen::Fix,
+            ScreenState::Advice => Screen::Advice,
+        }
+    }
+
+    /// Does nothing unless the place is a lesson page or the Compare screen. Only a page can be without a comparison.
+    pub(super) fn set_comparison(&mut self, new: Option<Compare>) {
+        match (&mut self.state, new) {
+            (ScreenState::LessonPage { comparison }, new) => *comparison = new,
+            (ScreenState::Compare(comparison), Some(new)) => *comparison = new,
+            _ => {}
+        }
     }
 
     pub(super) const fn origin(&self) -> &PlaceOrigin {
         &self.origin
     }
 
-    pub(super) fn into_origin(self) -> PlaceOrigin {
-        self.origin
+    pub(super) fn into_state_and_origin(self) -> (ScreenState, PlaceOrigin) {
+        (self.state, self.origin)
     }
 
     pub(super) fn page_contents(&self) -> PageContents {
@@ -184,7 +209,7 @@ impl Place {
 
     /// A lesson page is exempt, because it must keep the runs that its text describes.
     pub(super) fn share_crash_and_rewording(&mut self) {
-        if self.view != PlaceView::LessonPage
+        if self.screen() != Screen::LessonPage
             && let Some(grid) = self.grid.with_shared_crash_and_rewording()
         {
             self.grid = grid;
@@ -259,31 +284,5 @@ impl Place {
         let reply = summary::actions::act(&mut self.grid, action);
         self.has_moved_summary_cursor |= self.grid.cursor() != cursor_before;
         reply
-    }
-}
-
-// The "What if" screen.
-impl Place {
-    pub(super) const fn what_if_questions(&self) -> Option<&QuestionList> {
-        self.what_if_questions.as_ref()
-    }
-
-    pub(super) fn list_what_if_questions(&mut self, rewording: Option<&Rewording>) {
-        self.what_if_questions = Some(QuestionList::new(&self.grid, rewording));
-    }
-
-    pub(super) fn act_on_what_if(
-        &mut self,
-        message_faults: &mut Option<MessageFaults>,
-        action: Action,
-        clock_of_previous_screen: Time,
-    ) -> ScreenReply {
-        what_if::actions::act(
-            self.what_if_questions.as_mut(),
-            message_faults,
-            action,
-            &self.grid,
-            clock_of_previous_screen,
-        )
     }
 }

@@ -2,9 +2,9 @@
 
 use retryscope_core::model::Text;
 
-use super::App;
 use super::layer::Layer;
-use super::place::{PlaceOrigin, PlaceView};
+use super::place::PlaceOrigin;
+use super::{App, Screen};
 use crate::screens::challenges::audience::Audience;
 
 /// Whether this app runs alone, hosts a workshop, or is a player's seat.
@@ -34,14 +34,14 @@ impl WorkshopRole {
 impl App {
     /// In a workshop, the list of levels shows the same address as the join screen.
     pub(super) fn copy_join_address_to_levels(&mut self) {
-        if let (WorkshopRole::Host(audience), Some(phones)) = (&mut self.role, &self.analysis.phones) {
+        if let (WorkshopRole::Host(audience), Some(phones)) = (&mut self.role, &self.phones) {
             audience.address.clone_from(&phones.address);
             audience.who_can_join = phones.reach;
         }
     }
 
     pub(super) fn refresh_audience(&mut self) {
-        let is_on_levels = self.top_layer() == Layer::Screen(PlaceView::Levels);
+        let is_on_levels = self.top_layer() == Layer::Screen(Screen::Levels);
         let WorkshopRole::Host(audience) = &mut self.role else { return };
         audience.refresh();
         // An error waits until the host is on the list of levels, so that it does not interrupt the talk.

@@ -199,7 +199,7 @@ pub enum StatusMessage {
 }
 
 impl StatusMessage {
-    pub(crate) fn text(&self) -> &str {
+    pub fn text(&self) -> &str {
         let (Self::Problem(text) | Self::News(text) | Self::Elsewhere(text)) = self;
         text
     }

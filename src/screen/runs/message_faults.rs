@@ -4,8 +4,8 @@
 //! alternative is the one that the run already has. For example, if response 1 was lost, the user can pick its normal
 //! delivery instead, and sees both runs side by side.
 //!
-//! A key press takes two calls, and the caller must make both. [`WhatIf::move_selection`] changes only the selection,
-//! so `runs` still shows the previous choice until [`WhatIf::update_comparison`] rebuilds it.
+//! A key press takes two calls, and the caller must make both. [`MessageFaults::move_selection`] changes only the selection,
+//! so `runs` still shows the previous choice until [`MessageFaults::update_comparison`] rebuilds it.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use crate::keys::{Action, Direction};
 
 /// Messages, with the selected message and alternative.
 #[derive(Clone, Debug)]
-pub struct WhatIf {
+pub struct MessageFaults {
     pub messages: Vec<Message>,
     /// The index of the selected message.
     pub message: usize,
@@ -31,7 +31,7 @@ pub struct WhatIf {
     pub runs: Runs,
 }
 
-impl WhatIf {
+impl MessageFaults {
     /// Lists every message of the run. `None` if there is none.
     ///
     /// It selects the oldest message that is in flight at `asked_at`, or else the first that a fault hit, or else the

@@ -3,8 +3,7 @@
 //! For example, the user presses a key that quits. The [`Inbox`] delivers an `InboxMessage::Key`, the program answers
 //! `ControlFlow::Quit(0)`, and the loop returns the exit status 0.
 //!
-//! The inbox also delivers signals, and the terminal's replies to the [start-up queries](super). The trait `Program` is
-//! released, so its newer methods are in [`ProgramExtensions`].
+//! The inbox also delivers signals, and the terminal's replies to the [start-up queries](super).
 
 use std::time::{Duration, Instant};
 
@@ -16,8 +15,7 @@ use retryscope_platform::{Signal, signals};
 use super::input::{Inbox, InboxMessage};
 use super::screen::{self, Screen};
 use super::{
-    CANNOT_SET_UP, CANNOT_SUSPEND, CANNOT_WRITE, Error, Program, ProgramExtensions, ThemeChoice, context,
-    exit_status_for_signal, output,
+    CANNOT_SET_UP, CANNOT_SUSPEND, CANNOT_WRITE, Error, Program, ThemeChoice, context, exit_status_for_signal, output,
 };
 use crate::keys::ControlFlow;
 use crate::theme::Theme;
@@ -29,12 +27,11 @@ const FRAME_INTERVAL_MIN: Duration = Duration::from_millis(10);
 const LATE_MAX: Duration = Duration::from_millis(500);
 
 /// Draws, waits and dispatches messages until the program exits.
-pub(super) fn event_loop<P: Program>(
-    program: &mut P,
+pub(super) fn event_loop(
+    program: &mut impl Program,
     screen: &mut Screen,
     inbox: &Inbox,
     theme_choice: ThemeChoice,
-    extensions: &ProgramExtensions<P>,
 ) -> Result<u8, Error> {
     // The time of the last `advance`, while an animation is running.
     let mut last_advance: Option<Instant> = None;
@@ -46,14 +43,13 @@ pub(super) fn event_loop<P: Program>(
             last_size = Some(size);
             program.resized(size);
         }
-        let page = (extensions.page)(program);
+        let page = program.page();
         if last_page != page {
             last_page = page;
-            // Drawing each new page in full repairs a terminal that was cleared.
             screen.overwrite_on_next_frame();
         }
         screen.capture_mouse(program.wants_mouse()).map_err(context(CANNOT_WRITE))?;
-        screen.draw(size, |frame| (extensions.draw)(program, frame)).map_err(context(CANNOT_WRITE))?;
+        screen.draw(size, |frame| program.draw(frame)).map_err(context(CANNOT_WRITE))?;
 
         let messages = if let Some(requested_interval) = program.wake() {
             let frame_interval = requested_interval.max(FRAME_INTERVAL_MIN);
@@ -72,7 +68,7 @@ pub(super) fn event_loop<P: Program>(
         };
 
         for message in messages {
-            if let Some(status) = handle(message, program, screen, theme_choice, extensions)? {
+            if let Some(status) = handle(message, program, screen, theme_choice)? {
                 return Ok(status);
             }
         }
@@ -80,19 +76,18 @@ pub(super) fn event_loop<P: Program>(
 }
 
 /// Handles one message. Returns the exit status if the program should exit.
-fn handle<P: Program>(
+fn handle(
     message: InboxMessage,
-    program: &mut P,
+    program: &mut impl Program,
     screen: &mut Screen,
     theme_choice: ThemeChoice,
-    extensions: &ProgramExtensions<P>,
 ) -> Result<Option<u8>, Error> {
     match message {
         InboxMessage::Key { key, repeated_after } => {
             if key.code == KeyCode::Char('!') {
                 inject_test_fault();
             }
-            return apply_control_flow((extensions.key)(program, key, repeated_after));
+            return apply_control_flow(program.key(key, repeated_after));
         }
         InboxMessage::Input(InputEvent::Click { column, row }) => {
             return apply_control_flow(program.click(Position::new(column, row)));
@@ -112,7 +107,7 @@ fn handle<P: Program>(
             // The terminal may have read the previous frame's UTF-8 as control characters.
             screen.activate().map_err(context(CANNOT_SET_UP))?;
         }
-        InboxMessage::Input(InputEvent::DoubleSizeLines) => (extensions.enable_double_lines)(program),
+        InboxMessage::Input(InputEvent::DoubleSizeLines) => program.enable_double_lines(),
 
         InboxMessage::Input(InputEvent::Resized) | InboxMessage::Signal(Signal::Resize) => screen.erase_on_next_frame(),
         InboxMessage::Signal(Signal::Suspend) if signals::has_job_control() => {

@@ -38,7 +38,7 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> FindingList<F> {
         self.state.selected = index.min(self.state.entries.len().saturating_sub(1));
         self.run = (self.open_run)(self.state.selected, self.state.appearance);
         if let Some(run) = &mut self.run {
-            run.app_mut().opener = Opener::Findings;
+            run.app_mut().set_opener(Opener::Findings);
             if let Some(size) = self.size {
                 run.resized(size);
             }
@@ -58,23 +58,24 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> FindingList<F> {
 }
 
 impl<F: Fn(usize, Appearance) -> Option<Runtime>> Program for FindingList<F> {
-    fn draw(&self, frame: &mut Frame<'_>) {
-        match &self.run {
-            Some(run) => run.draw(frame),
-            None => view::draw(frame, &self.state),
+    fn draw(&self, frame: &mut Frame<'_>) -> Option<u16> {
+        if let Some(run) = &self.run {
+            return run.draw(frame);
         }
+        view::draw(frame, &self.state);
+        None
     }
 
-    fn key(&mut self, key: KeyEvent) -> ControlFlow {
+    fn key(&mut self, key: KeyEvent, repeated_after: Option<Duration>) -> ControlFlow {
         let Some(run) = &mut self.run else { return self.handle_key_in_list(key) };
         let app = run.app_mut();
         if app.returns_to_findings() && keys::action(app.active_key_context(), &key) == Some(Action::Close) {
             // Keep a theme that the user chose on the run screen.
-            self.state.appearance = app.look;
+            self.state.appearance = app.appearance();
             self.run = None;
             return ControlFlow::Continue;
         }
-        run.key(key)
+        run.key(key, repeated_after)
     }
 
     fn click(&mut self, at: Position) -> ControlFlow {

@@ -104,7 +104,7 @@ fn plain_text(sentences: &[Text]) -> String {
 }
 
 impl Program for NotesView {
-    fn draw(&self, frame: &mut Frame<'_>) {
+    fn draw(&self, frame: &mut Frame<'_>) -> Option<u16> {
         let area = frame.area();
         frame.buffer_mut().set_style(area, self.appearance.background());
 
@@ -134,9 +134,10 @@ impl Program for NotesView {
         let footer = Rect { y: area.bottom().saturating_sub(1), height: area.height.min(1), ..area };
         write_line(frame, footer, &Line::styled(" t theme  q quit", self.appearance.style(StyleRole::Dim)));
         replace_non_ascii_if_needed(frame, self.appearance);
+        None
     }
 
-    fn key(&mut self, key: KeyEvent) -> ControlFlow {
+    fn key(&mut self, key: KeyEvent, _: Option<Duration>) -> ControlFlow {
         let action = keys::action(Context::Anywhere, &key);
         if action == Some(Action::Theme) {
             self.appearance.theme = self.appearance.theme.next();

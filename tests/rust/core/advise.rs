@@ -459,9 +459,9 @@ fn the_screen_can_answer_judge_fix_and_play() {
     assert!(!is_safe(&mut app));
     perform(&mut app, Action::Play);
     assert!(app.trace().kinds().into_iter().any(is_unsafe));
-    assert!(app.player.playing, "and is played");
+    assert!(app.player().playing, "and is played");
     perform(&mut app, Action::Close);
-    assert!(!is_safe(&mut app) && app.screen == Screen::Advice, "the answers are still there");
+    assert!(!is_safe(&mut app) && app.drawn_screen() == Screen::Advice, "the answers are still there");
     // Opening another run prefills the answers from it.
     app.reload_spec(Ok(opened("pinned-intent-key", "lost-ack").trace().spec().clone()));
     assert_eq!(app.advice_state().expect("open").scenario().strategy.name.as_str(), "pinned-intent-key");

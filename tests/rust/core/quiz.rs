@@ -175,15 +175,15 @@ fn a_question_is_whole_on_a_small_screen_and_has_no_picture() {
 /// A quiz whose file can or cannot be written, on its results page.
 fn finished_quiz(saves: bool) -> Runtime {
     let mut app = App::with_lesson(LessonState::quiz(form(0)), Appearance::default()).expect("short runs");
-    app.analysis.quiz_out = Some("before.json".into());
+    app.set_quiz_results_path(Some("before.json".into()));
     let mut runtime = if saves {
         Runtime::new(app, |_, _| Ok("Saved to before.json.".to_owned()))
     } else {
         Runtime::new(app, |_, _| Err("The disk is full.".to_owned()))
     };
-    runtime.key(KeyCode::Char('v').into());
+    runtime.key(KeyCode::Char('v').into(), None);
     for code in [KeyCode::Char('1'), KeyCode::Right].repeat(6) {
-        runtime.key(code.into());
+        runtime.key(code.into(), None);
     }
     runtime
 }
@@ -192,10 +192,10 @@ fn finished_quiz(saves: bool) -> Runtime {
 fn the_results_stay_on_screen_and_every_message_says_what_is_saved() {
     let shown = |runtime: &Runtime| -> String {
         let mut terminal = Terminal::new(TestBackend::new(60, 18)).expect("a terminal");
-        terminal.draw(|frame| runtime.draw(frame)).expect("a frame");
+        terminal.draw(|frame| _ = runtime.draw(frame)).expect("a frame");
         terminal.backend().to_string()
     };
-    let quit = |runtime: &mut Runtime| runtime.key(KeyCode::Char('q').into());
+    let quit = |runtime: &mut Runtime| runtime.key(KeyCode::Char('q').into(), None);
     for (saves, message) in [(true, "Saved to before.json."), (false, "The disk is full.")] {
         let runtime = finished_quiz(saves);
         let page = shown(&runtime);
@@ -212,7 +212,7 @@ fn the_results_stay_on_screen_and_every_message_says_what_is_saved() {
 
     let mut changed = finished_quiz(true);
     for code in [KeyCode::Left, KeyCode::Left, KeyCode::Char('2'), KeyCode::Char('q')] {
-        changed.key(code.into());
+        changed.key(code.into(), None);
     }
     assert!(shown(&changed).contains("The latest answers are not saved."), "{}", shown(&changed));
 }
@@ -238,7 +238,7 @@ fn answers_are_hidden_until_the_results_page() {
         {
             act(&mut app, action);
             assert_eq!(
-                (app.active_key_context(), app.overlay, app.is_autoplaying()),
+                (app.active_key_context(), app.overlay(), app.is_autoplaying()),
                 (Context::Question, None, false),
                 "{action:?}"
             );

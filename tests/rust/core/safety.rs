@@ -59,11 +59,11 @@ fn spec(file: &Value) -> RunSpec {
 
 fn search_tab(scenario: &Scenario) -> Option<Scenario> {
     let mut app = App::new(scenario, LessonState::built_in(), Appearance::default()).unwrap();
-    app.evidence.search.bounds.faults = 2;
+    app.search_screen_mut().search.bounds.faults = 2;
     perform(&mut app, Action::SearchAndMap);
     app.finish_tasks();
-    assert!(app.evidence.search.task.is_result_complete());
-    Some(app.evidence.search.failing_run()?.to_scenario())
+    assert!(app.search_screen().search.task.is_result_complete());
+    Some(app.search_screen().search.failing_run()?.to_scenario())
 }
 
 fn failure(scenario: &Scenario) -> Option<Failure> {

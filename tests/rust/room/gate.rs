@@ -132,7 +132,7 @@ impl Host {
     }
 
     fn is_asking(&self) -> bool {
-        let message = format!("{:?}", self.app.told);
+        let message = format!("{:?}", self.app.status_message());
         message.contains(" again ") || message.contains("and q quits")
     }
 }
@@ -237,7 +237,7 @@ fn check_question_is_kept(start: Start, strokes: &[(String, Timing)]) {
                 && host.page() == question
                 && app.clock_time() <= moment
                 && !app.is_autoplaying()
-                && !(app.notes && app.presenter_notes().note.is_some());
+                && !(app.shows_notes() && app.presenter_notes().note.is_some());
             if is_kept {
                 continue;
             }
@@ -354,7 +354,7 @@ proptest! {
             for pause in timing.pauses() {
                 prop_assert_eq!(host.press(name, pause), ControlFlow::Continue);
                 // In the editor, a key may change the edit itself.
-                if host.is_asking() || host.app.screen == Screen::Edit {
+                if host.is_asking() || host.app.drawn_screen() == Screen::Editor {
                     return Ok(());
                 }
             }
@@ -375,7 +375,7 @@ fn edited_run() -> Host {
     host.tap("m ↓ Enter i");
     let before = host.app.trace().scenario().clone();
     host.tap("↓ ↓ → Esc");
-    assert!(host.app.screen == Screen::Run && *host.app.trace().scenario() != before);
+    assert!(host.app.drawn_screen() == Screen::Run && *host.app.trace().scenario() != before);
     host
 }
 

@@ -207,7 +207,7 @@ impl Speaker {
 
     /// A summary has no clock but that of its progress bar.
     fn clock(&self) -> String {
-        if self.app.screen != Screen::Summary {
+        if self.app.drawn_screen() != Screen::Summary {
             return format!("{:?}", self.app.clock_time());
         }
         let progress_bar = self.screen().lines().rfind(|line| line.contains('●'));
@@ -319,10 +319,10 @@ fn esc_restores_the_page_the_clock_and_the_pause_after_a_visit() {
 
             let (first_key, other_keys) = visit.split_once(' ').unwrap_or((visit, ""));
             speaker.press_after(0, first_key);
-            if speaker.app.told.is_none() {
+            if speaker.app.status_message().is_none() {
                 speaker.press_after(0, other_keys);
             }
-            let is_refused = speaker.app.told.is_some();
+            let is_refused = speaker.app.status_message().is_some();
             let has_only_selected = visit == "2" && speaker.page().is_some();
             if is_refused || has_only_selected || speaker.screen() == before {
                 break;
@@ -386,8 +386,8 @@ fn one_forward_key_reaches_the_last_page_of_the_lesson_or_the_quiz() {
             let has_arrived = (0..1_000).any(|_| {
                 let wait = speaker.pick(&WAITS_MS).max(REST_MS + 1);
                 speaker.press_after(wait, name);
-                speaker.app.told.as_ref().is_some_and(|message| format!("{message:?}").contains("last page"))
-                    || (speaker.app.screen == Screen::Summary && speaker.app.lesson_state().is_at_end())
+                speaker.app.status_message().is_some_and(|message| format!("{message:?}").contains("last page"))
+                    || (speaker.app.drawn_screen() == Screen::Summary && speaker.app.lesson_state().is_at_end())
             });
 
             if name == "→" && is_paused_question {

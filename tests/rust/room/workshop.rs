@@ -200,9 +200,9 @@ fn each_part_keeps_its_own_place_and_votes() {
     assert_eq!(unsaved_quizzes(&room.app).len(), 1);
 
     let mut runtime = Runtime::new(room.app, |_, _| Ok("Saved.".to_owned()));
-    runtime.key(KeyEvent::new(KeyCode::Char('s'), KeyModifiers::CONTROL));
+    runtime.key(KeyEvent::new(KeyCode::Char('s'), KeyModifiers::CONTROL), None);
     for is_cleared in [false, true] {
-        runtime.key(KeyCode::Home.into());
+        runtime.key(KeyCode::Home.into(), None);
         assert_eq!(room.phone.ask("GET", "/question", "", "").body.contains("\"mine\":null"), is_cleared);
     }
 }
@@ -241,12 +241,12 @@ fn quitting_asks_until_the_results_are_saved() {
         room.open(part);
         let mut runtime = Runtime::new(room.app, export);
         for (key, text) in [(quit, "Ctrl-S saves it, and q quits."), (save, outcome), (quit, prompt)] {
-            assert_eq!(runtime.key(key), ControlFlow::Continue);
+            assert_eq!(runtime.key(key, None), ControlFlow::Continue);
             let mut terminal = ratatui::Terminal::new(ratatui::backend::TestBackend::new(60, 18)).unwrap();
-            terminal.draw(|frame| runtime.draw(frame)).unwrap();
+            terminal.draw(|frame| _ = runtime.draw(frame)).unwrap();
             assert!(terminal.backend().to_string().contains(text), "{text}\n{}", terminal.backend());
         }
-        assert_eq!(runtime.key(quit), ControlFlow::Quit(0));
+        assert_eq!(runtime.key(quit, None), ControlFlow::Quit(0));
     }
 }
 
@@ -319,7 +319,7 @@ fn the_host_learns_of_a_seats_error_on_the_list_of_levels() {
     let error = Cell::new(Some("overflow".to_owned()));
     start_hosting(&mut app, Audience::new(String::new(), "", Vec::new).with_errors(move || error.take()));
     app.advance(Duration::ZERO);
-    assert!(app.told.is_none());
+    assert!(app.status_message().is_none());
     app.key(KeyCode::Char('j').into());
     app.advance(Duration::ZERO);
     assert!(screen(&app, 60, 18).contains("A seat has ended with an error: overflow"));
@@ -332,7 +332,7 @@ fn a_quiz_with_a_file_saves_when_it_is_abandoned() {
         for quit in [KeyCode::Char('q').into(), interrupt] {
             let form = retryscope::lesson::from_str(retryscope::lesson::quizzes()[0]).unwrap();
             let mut app = App::with_lesson(LessonState::quiz(form), Appearance::default()).unwrap();
-            app.analysis.quiz_out = Some("results.json".into());
+            app.set_quiz_results_path(Some("results.json".into()));
             app.key(KeyCode::Char(answer).into());
             app.key(quit);
             assert_eq!(app.take_save(), request);

@@ -57,7 +57,7 @@ fn enter_leads_through_the_questions_to_the_advice_and_the_recipe() {
     press(&mut app, "Esc Esc Esc");
     assert!(screen(&app).contains("question 10 of 10"), "{}", screen(&app));
     press(&mut app, "Esc");
-    assert_eq!(app.screen, Screen::Run);
+    assert_eq!(app.drawn_screen(), Screen::Run);
 }
 
 #[test]

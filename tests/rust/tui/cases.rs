@@ -14,20 +14,20 @@ fn a_case_is_found_by_its_kind_opened_and_left() {
     press(&mut app, "Tab ↓ ↓");
     assert_snapshot!("cases-of-a-kind-80x24", screen(&app));
     press(&mut app, "Enter");
-    assert_eq!((app.screen, app.clock_time()), (Screen::Run, Time::ZERO));
+    assert_eq!((app.drawn_screen(), app.clock_time()), (Screen::Run, Time::ZERO));
     let name = app.trace().scenario().name.to_string();
     assert_eq!(app.trace().scenario(), &app.grid().scenario(app.grid().chosen));
     press(&mut app, "] ] ] Esc");
-    assert_eq!(app.screen, Screen::Cases);
+    assert_eq!(app.drawn_screen(), Screen::Incidents);
     assert!(screen(&app).contains(&name));
     press(&mut app, "Esc");
     press_in_vain(&mut app, "Esc Esc");
-    assert_eq!(app.screen, Screen::Run, "Esc does not go round");
+    assert_eq!(app.drawn_screen(), Screen::Run, "Esc does not go round");
     assert_eq!(app.trace().scenario(), opened().trace().scenario(), "the open run is kept");
     // The same holds if the list was reopened with its own key.
     press(&mut app, "o Enter o Esc");
     press_in_vain(&mut app, "Esc Esc");
-    assert_eq!(app.screen, Screen::Run);
+    assert_eq!(app.drawn_screen(), Screen::Run);
 }
 
 #[test]

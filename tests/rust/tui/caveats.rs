@@ -87,11 +87,11 @@ fn a_cell_of_the_map_has_no_verdict_exactly_if_its_late_request_would_charge_aga
     run.contract.retention = Retention::For(SimDuration::hours(1));
     let mut app = at_end(&run);
     let index = |name| PARAMETERS.iter().position(|parameter| parameter.name == name).expect("a parameter");
-    app.evidence.heat.parameters = [index("copy-apart"), index("horizon")];
+    app.search_screen_mut().heat.parameters = [index("copy-apart"), index("horizon")];
     press(&mut app, "e 2");
     app.finish_tasks();
 
-    let map = app.evidence.heat.task.latest.as_ref().expect("a map");
+    let map = app.search_screen().heat.task.latest.as_ref().expect("a map");
     let columns = map.x.values.len();
     for (index, cell) in map.cells.iter().enumerate() {
         let run = map.scenario(index % columns, index / columns);

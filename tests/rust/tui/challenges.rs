@@ -167,7 +167,7 @@ fn outside_a_challenge_there_is_no_hint() {
 
     press_in_vain(&mut app, "!");
 
-    let Some(StatusMessage::News(news)) = &app.told else { panic!("no news:\n{}", screen(&app)) };
+    let Some(StatusMessage::News(news)) = app.status_message() else { panic!("no news:\n{}", screen(&app)) };
     assert_contains(news, "No challenge is open");
 }
 
@@ -231,7 +231,7 @@ fn other_screens_return_to_the_open_challenge() {
     }
 
     play(&mut app, "Esc");
-    assert_eq!(app.screen, Screen::Challenges);
+    assert_eq!(app.drawn_screen(), Screen::Levels);
 }
 
 /// Leaves a fix through the summary, and edits one of the summary's runs.
@@ -240,7 +240,7 @@ fn edit_after_abandoning_a_challenge() -> App {
     play(&mut app, &format!("j {} Enter", number_of(REWORDED_RETRY)));
     let column = Strategy::presets().iter().position(|strategy| strategy.key == KeySource::PerIntent).unwrap();
     play(&mut app, &format!("s {} Enter i", column + 1));
-    assert_eq!(app.screen, Screen::Edit);
+    assert_eq!(app.drawn_screen(), Screen::Editor);
     app
 }
 
@@ -251,7 +251,7 @@ fn an_abandoned_challenge_does_not_grade_other_runs() {
     press_in_vain(&mut app, "=");
     play(&mut app, "↓ ← Esc");
 
-    assert_eq!(app.screen, Screen::Run);
+    assert_eq!(app.drawn_screen(), Screen::Run);
     assert!(app.challenges().progress.is_empty());
 }
 
@@ -335,7 +335,7 @@ fn the_level_editor_gives_an_original_value_in_the_words_of_the_lesson() {
     for (pointer, remark) in [("/strategy/onExhausted", "was ask a person"), ("/strategy/key", "was hashed key")] {
         let mut app = level(REWORDED_RETRY);
         play(&mut app, "Tab");
-        let edit = app.analysis.edit.as_mut().unwrap();
+        let edit = app.editor_state_mut().unwrap();
         edit.move_to(edit.rows().iter().position(|row| row.pointer == pointer).unwrap());
 
         play(&mut app, "→");
@@ -355,11 +355,11 @@ fn a_changed_setting_plays_the_run_again() {
 
     choose(&mut app, &[PINNED_KEY]);
     play(&mut app, "↓");
-    assert!(app.player.playing);
+    assert!(app.player().playing);
     assert_lacks(&screen(&app), "ch_1");
 
     app.advance(Duration::from_secs(4));
-    assert!(!app.player.playing);
+    assert!(!app.player().playing);
     assert_contains(&screen(&app), "1 charge, $49.00");
 }
 

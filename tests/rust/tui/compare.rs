@@ -59,10 +59,10 @@ fn the_headline_names_the_runs_that_differ() {
 fn compare_cycles_the_fault_and_opens_a_run() {
     let mut app = open_at("naive-retry", "lost-ack", 33);
     press(&mut app, "c ↓ ↓ f");
-    let compare = app.analysis.compare.as_ref().expect("runs");
+    let compare = app.comparison().expect("runs");
     assert_eq!((compare.runs.row, compare.base().fault), (2, 2), "the next fault keeps the selected run");
     press(&mut app, "4 Enter");
-    assert_eq!((app.screen, secs(&app)), (Screen::Run, 33));
+    assert_eq!((app.drawn_screen(), secs(&app)), (Screen::Run, 33));
     assert_eq!(app.trace().scenario().strategy.name.to_string(), "pinned-intent-key");
     assert_eq!(app.trace().scenario().fault.name.to_string(), "late-commit");
 }
@@ -75,7 +75,7 @@ fn a_recorded_run_is_compared_with_simulated_ones() {
     press(&mut app, "c");
     assert!(screen(&app).contains("4 strategies under lost-ack"), "{}", screen(&app));
     press(&mut app, "2 Enter");
-    assert_eq!((app.screen, app.is_observed()), (Screen::Run, false), "the simulated one of the same strategy");
+    assert_eq!((app.drawn_screen(), app.is_observed()), (Screen::Run, false), "the simulated one of the same strategy");
     press(&mut app, "0");
     assert!(app.is_observed(), "and back");
 }
@@ -97,10 +97,10 @@ fn playing_goes_to_the_end_of_the_longest_run() {
     for _ in 0..2_000 {
         app.advance(std::time::Duration::from_millis(100));
     }
-    assert!(!app.player.playing);
+    assert!(!app.player().playing);
     assert_eq!(secs(&app), 92, "the end of the late commit, although the open run ends at 4 s");
     press(&mut app, "s");
-    assert_eq!((app.screen, secs(&app)), (Screen::Summary, 4));
+    assert_eq!((app.drawn_screen(), secs(&app)), (Screen::Summary, 4));
 }
 
 #[test]

@@ -21,7 +21,11 @@ fn the_details_list_all_parameters() {
     press(&mut app, "Home");
     assert_eq!(screen(&app), first);
     press(&mut app, "s");
-    assert_eq!((app.screen, app.overlay), (Screen::Summary, None), "another key closes the details and takes effect");
+    assert_eq!(
+        (app.drawn_screen(), app.overlay()),
+        (Screen::Summary, None),
+        "another key closes the details and takes effect"
+    );
 }
 
 /// In a list, the details describe the selection and not the run behind it.
@@ -80,7 +84,7 @@ fn the_details_of_the_16_runs_fit_and_hold_their_numbers() {
 #[test]
 fn the_details_describe_the_fault_before_it_happens() {
     let mut app = opened();
-    app.future = false;
+    app.hide_future();
     press(&mut app, "d");
     let shown = words(&screen(&app));
     assert!(shown.contains("Fault On call 1, the request") && shown.contains("90 s"), "{shown}");

@@ -41,7 +41,7 @@ fn go_to(app: &mut App, label: &str) {
 fn open(strategy: &str, fault: &str) -> App {
     let mut app = app(strategy, fault, Appearance::default());
     press(&mut app, "End i");
-    assert_eq!(app.screen, Screen::Edit);
+    assert_eq!(app.drawn_screen(), Screen::Editor);
     app
 }
 
@@ -59,7 +59,7 @@ fn an_edit_applies_immediately_and_can_be_undone() {
     press(&mut app, "u u u");
     assert_eq!(*app.trace().scenario(), before.1, "the undo restores the name");
     press(&mut app, "U U Esc");
-    assert_eq!((app.screen, app.trace().tally().charges), (Screen::Run, 1), "it stays as it is now");
+    assert_eq!((app.drawn_screen(), app.trace().tally().charges), (Screen::Run, 1), "it stays as it is now");
     press(&mut app, "i u");
     assert_eq!(app.trace().tally().charges, 2, "the edits can still be undone");
 }
@@ -97,7 +97,7 @@ fn an_invalid_typed_value_is_rejected_with_the_allowed_range() {
     // Letters are text while typing, and commands again afterwards.
     go_to(&mut app, "name");
     press(&mut app, "Enter q s Enter");
-    assert_eq!((row(&app).1, app.screen), ("qs".into(), Screen::Edit));
+    assert_eq!((row(&app).1, app.drawn_screen()), ("qs".into(), Screen::Editor));
 }
 
 #[test]
@@ -177,7 +177,7 @@ fn edits_can_be_saved_and_a_recorded_run_cannot_be_edited() {
     let lesson = retryscope_screen::internal::lesson::state::LessonState::built_in();
     let mut app = App::showing(trace, lesson, Appearance::default());
     press_in_vain(&mut app, "i");
-    assert!(matches!(&app.told, Some(StatusMessage::News(news)) if news.contains("was recorded")));
+    assert!(matches!(app.status_message(), Some(StatusMessage::News(news)) if news.contains("was recorded")));
 }
 
 /// Collects a schema's field names, except those of the metadata types.
@@ -316,11 +316,11 @@ fn reloading_a_run_over_the_event_limit_is_reported() {
     for keys in ["", "Esc Esc"] {
         press(&mut app, keys);
         app.reload_spec(Ok(RunSpec::from_scenario(Scenario::from_json(long).expect("a scenario"))));
-        assert!(app.file_is_wrong && screen(&app).contains("Not shown: "), "{}", screen(&app));
+        assert!(app.is_file_invalid() && screen(&app).contains("Not shown: "), "{}", screen(&app));
         assert_eq!(app.trace().scenario(), &before);
     }
     app.reload_spec(Ok(RunSpec::from_scenario(before.clone())));
-    assert!(!app.file_is_wrong);
+    assert!(!app.is_file_invalid());
 }
 
 /// A question hides the future, but the editor must not.

@@ -68,7 +68,7 @@ fn each_tab_matches_its_snapshots() {
         }
         press(&mut app, "Tab");
     }
-    assert_eq!(app.evidence.tab, Tab::Search, "the tabs wrap around");
+    assert_eq!(app.search_screen().tab, Tab::Search, "the tabs wrap around");
 }
 
 #[test]
@@ -162,7 +162,7 @@ fn a_map_with_one_outcome_is_a_sentence() {
         }
         let scenario = app.trace().scenario().clone();
         press(&mut app, "→ Enter");
-        assert_eq!((app.screen, app.trace().scenario()), (Screen::Run, &scenario));
+        assert_eq!((app.drawn_screen(), app.trace().scenario()), (Screen::Run, &scenario));
     }
 }
 
@@ -171,18 +171,18 @@ fn the_counterexample_opens_as_a_run_and_is_still_there_on_return() {
     let mut app = opened();
     app.set_clock(Time::from_ms(37_000));
     press(&mut app, "e");
-    let found = app.evidence.search.failing_run().map(RunSpec::to_scenario).expect("a counterexample");
+    let found = app.search_screen().search.failing_run().map(RunSpec::to_scenario).expect("a counterexample");
     press(&mut app, "Enter");
-    assert_eq!((app.screen, app.clock_time()), (Screen::Run, Time::ZERO));
+    assert_eq!((app.drawn_screen(), app.clock_time()), (Screen::Run, Time::ZERO));
     assert_eq!(app.trace().scenario(), &found);
     assert_eq!(app.trace().worst(), OutcomeKind::QuietDuplicate);
     assert!(app.grid().faults.contains(&found.fault), "the grid is built around it");
     // The same strategy, contract and network: nothing is searched again.
     app.key(key("e"));
-    assert!(!app.evidence.search.task.is_running());
-    assert_eq!(app.evidence.search.failing_run().map(RunSpec::to_scenario), Some(found));
+    assert!(!app.search_screen().search.task.is_running());
+    assert_eq!(app.search_screen().search.failing_run().map(RunSpec::to_scenario), Some(found));
     press(&mut app, "Esc");
-    assert_eq!(app.screen, Screen::Run);
+    assert_eq!(app.drawn_screen(), Screen::Run);
 }
 
 #[test]
@@ -192,23 +192,23 @@ fn esc_stops_a_search_first_and_then_goes_back() {
     // With more faults the search takes seconds, and input does not wait for it.
     app.key(key("→"));
     app.key(key("→"));
-    assert!(app.evidence.is_running() && app.time_to_next_advance().is_some());
+    assert!(app.search_screen().is_running() && app.time_to_next_advance().is_some());
     app.key(key("Esc"));
-    assert_eq!(app.screen, Screen::Evidence);
-    assert!(!app.evidence.is_running() && app.time_to_next_advance().is_none());
+    assert_eq!(app.drawn_screen(), Screen::Search);
+    assert!(!app.search_screen().is_running() && app.time_to_next_advance().is_none());
     let screen = screen(&app);
     assert!(screen.contains("stopped at") && screen.contains("Stopped "), "{screen}");
     assert!(!screen.contains(" of 0 plans") && !screen.contains('✓'), "a partial search proves nothing\n{screen}");
     // A stopped search stays stopped until it is restarted.
     app.key(key("?"));
     app.key(key("?"));
-    assert!(!app.evidence.is_running());
+    assert!(!app.search_screen().is_running());
     app.key(key("space"));
-    assert!(app.evidence.is_running());
+    assert!(app.search_screen().is_running());
     app.key(key("space"));
-    assert!(!app.evidence.is_running());
+    assert!(!app.search_screen().is_running());
     app.key(key("Esc"));
-    assert_eq!(app.screen, Screen::Run);
+    assert_eq!(app.drawn_screen(), Screen::Run);
 }
 
 #[test]
@@ -217,10 +217,13 @@ fn leaving_the_screen_stops_the_work() {
         let mut app = opened();
         app.key(key("e"));
         app.key(key("→"));
-        assert!(app.evidence.search.task.is_running());
+        assert!(app.search_screen().search.task.is_running());
         app.key(key(leave));
-        assert!(!app.evidence.search.task.is_running(), "{leave}");
-        assert!(app.evidence.search.task.is_due(), "{leave}: nobody stopped it, so it goes on when it is opened again");
+        assert!(!app.search_screen().search.task.is_running(), "{leave}");
+        assert!(
+            app.search_screen().search.task.is_due(),
+            "{leave}: nobody stopped it, so it goes on when it is opened again"
+        );
     }
 }
 
@@ -228,11 +231,11 @@ fn leaving_the_screen_stops_the_work() {
 fn an_oversized_search_is_refused() {
     let mut app = open(&scenario("exponential-backoff", "none"), Appearance::default());
     paint::press(&mut app, "e");
-    app.evidence.search.bounds = Bounds { calls: 9, faults: 5, ..Bounds::default() };
+    app.search_screen_mut().search.bounds = Bounds { calls: 9, faults: 5, ..Bounds::default() };
     press(&mut app, "→");
     let screen = screen(&app);
     assert!(screen.contains("This search may need more than"), "{screen}");
-    assert!(app.evidence.search.failing_run().is_none(), "{screen}");
+    assert!(app.search_screen().search.failing_run().is_none(), "{screen}");
 }
 
 #[test]
@@ -291,7 +294,7 @@ fn the_cursor_moves_over_the_map_and_enter_opens_its_run() {
     Selected: client timeout 30 s, commit delay 90 s: × 2 charges
     ");
     press(&mut app, "Enter");
-    assert_eq!((app.screen, app.clock_time()), (Screen::Run, Time::ZERO));
+    assert_eq!((app.drawn_screen(), app.clock_time()), (Screen::Run, Time::ZERO));
     assert!(app.trace().scenario().name.is_empty(), "the marked cell opens the current run");
     press(&mut app, "e ↓ ↓ → Enter");
     assert_eq!(app.trace().scenario().name.as_str(), "client timeout 32 s, commit delay 60 s");
@@ -306,17 +309,17 @@ fn the_cursor_moves_over_the_map_and_enter_opens_its_run() {
 fn changing_an_axis_recomputes_the_map() {
     let mut app = opened();
     press(&mut app, "e 2 X");
-    let first = app.evidence.heat.parameters;
+    let first = app.search_screen().heat.parameters;
     assert_snapshot!(rows_with(&mut app, "Across"), @r"Each cell is one run. Up: commit delay. Across: response delay.");
     press(&mut app, "X");
-    assert_ne!(app.evidence.heat.parameters, first);
+    assert_ne!(app.search_screen().heat.parameters, first);
     for _ in 0..PARAMETERS.len() {
         press(&mut app, "Y");
-        let [x, y] = app.evidence.heat.parameters;
+        let [x, y] = app.search_screen().heat.parameters;
         assert_ne!(x, y, "the axes have different parameters");
-        let chart = app.evidence.heat.task.latest.as_ref().expect("a map");
-        let trace = simulate(&app.evidence.heat.scenario_at_cursor().expect("a run")).expect("a short run");
-        let (column, row) = app.evidence.heat.cursor;
+        let chart = app.search_screen().heat.task.latest.as_ref().expect("a map");
+        let trace = simulate(&app.search_screen().heat.scenario_at_cursor().expect("a run")).expect("a short run");
+        let (column, row) = app.search_screen().heat.cursor;
         assert_eq!(chart.cell(column, row).map(|cell| cell.kind), Some(trace.worst()), "{}", PARAMETERS[y].name);
     }
 }
@@ -325,13 +328,13 @@ fn changing_an_axis_recomputes_the_map() {
 #[ignore = "slow: it waits for a search or a map"]
 fn half_cells_double_the_rows_if_colour_is_available() {
     let mut app = on_map();
-    let rows = |app: &App| app.evidence.heat.task.latest.as_ref().map_or(0, |chart| chart.y.values.len());
+    let rows = |app: &App| app.search_screen().heat.task.latest.as_ref().map_or(0, |chart| chart.y.values.len());
     at(&mut app, (200, 60));
     let whole = rows(&app);
     press(&mut app, "+");
     assert!(rows(&app) >= 60 && rows(&app) > whole, "{whole} {}", rows(&app));
     assert!(text(&paint(&app, (200, 60))).contains("▀▀▀"));
-    app.look.ascii = true;
+    app.appearance_mut().ascii = true;
     press(&mut app, "Home");
     assert_eq!(rows(&app), whole);
 }
@@ -387,7 +390,7 @@ fn the_marked_cell_has_the_outcome_of_the_current_run() {
         app.key(key("e"));
         press(&mut app, "2");
         at(&mut app, (100, 30));
-        let map = app.evidence.heat.task.latest.as_ref().expect("a map");
+        let map = app.search_screen().heat.task.latest.as_ref().expect("a map");
         let (column, row) = current_cell(map).expect("on the map");
         assert_eq!(map.cell(column, row).map(|cell| cell.kind), Some(app.trace().worst()), "{timeout}");
     }
@@ -415,7 +418,7 @@ fn the_lesson_resumes_after_the_explore_screen() {
     // It does not matter whether the search has finished.
     app.key(key("e"));
     app.key(key("2"));
-    assert_eq!(app.screen, Screen::Evidence);
+    assert_eq!(app.drawn_screen(), Screen::Search);
     press(&mut app, "l");
     assert!(app.lesson().is_some());
     assert_eq!(app.lesson_state().page_number_and_count(), page);

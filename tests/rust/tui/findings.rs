@@ -49,7 +49,7 @@ fn list_of(log: &str) -> impl Program + use<> {
 
 fn screen(program: &impl Program, columns: u16, rows: u16) -> String {
     let mut terminal = Terminal::new(TestBackend::new(columns, rows)).unwrap();
-    terminal.draw(|frame| program.draw(frame)).unwrap();
+    terminal.draw(|frame| _ = program.draw(frame)).unwrap();
     terminal.backend().to_string()
 }
 
@@ -57,26 +57,26 @@ fn screen(program: &impl Program, columns: u16, rows: u16) -> String {
 fn enter_opens_the_selected_run_and_esc_returns() {
     let mut list = list(30);
     assert!(screen(&list, 80, 24).contains("30 duplicates in 30 tasks"));
-    list.key(KeyCode::Down.into());
+    list.key(KeyCode::Down.into(), None);
     let selected = screen(&list, 80, 24);
     assert!(
         selected.contains("Finding 2 of 30") && selected.contains("Where     shop.jsonl:4, trace order-2"),
         "{selected}"
     );
 
-    list.key(KeyCode::Enter.into());
+    list.key(KeyCode::Enter.into(), None);
     let run = screen(&list, 80, 24);
     assert!(run.contains("Ledger") && run.contains("Esc findings"), "{run}");
     // Esc closes the help first.
-    list.key(KeyCode::Char('?').into());
-    list.key(KeyCode::Esc.into());
+    list.key(KeyCode::Char('?').into(), None);
+    list.key(KeyCode::Esc.into(), None);
     assert_eq!(screen(&list, 80, 24), run);
-    list.key(KeyCode::Esc.into());
+    list.key(KeyCode::Esc.into(), None);
     assert_eq!(screen(&list, 80, 24), selected);
 
-    list.key(KeyCode::End.into());
+    list.key(KeyCode::End.into(), None);
     assert!(screen(&list, 80, 24).contains("Finding 30 of 30"));
-    assert_eq!(list.key(KeyCode::Char('q').into()), ControlFlow::Quit(0));
+    assert_eq!(list.key(KeyCode::Char('q').into(), None), ControlFlow::Quit(0));
 }
 
 #[test]
@@ -106,7 +106,7 @@ fn the_list_and_the_run_mask_secrets_and_the_list_shows_what_differs() {
     let mut list = list_of(&json!([call("today", "Error: timed out"), call("tomorrow", &result)].concat()).to_string());
     let details = screen(&list, 80, 30);
     assert!(["[secret-1]", "today", "tomorrow", "last"].iter().all(|part| details.contains(part)), "{details}");
-    list.key(KeyCode::Enter.into());
+    list.key(KeyCode::Enter.into(), None);
     let run = screen(&list, 200, 50);
     assert!(run.contains("[secret-1]") && !(details + &run).contains("DUMMY"), "{run}");
 }

@@ -43,7 +43,7 @@ fn every_page_of_the_talk_with_one_run_has_the_same_frame() {
     let mut pages = Vec::new();
     let mut is_over = false;
     each_page(lesson(), |app| {
-        is_over |= app.screen == Screen::Summary;
+        is_over |= app.drawn_screen() == Screen::Summary;
         let staging = app.lesson_state().staging();
         if !is_over && staging.chat.is_none() && staging.versus.is_none() {
             pages.push(SIZES.map(|size| Stage::below(&paint(app, size), 0)));

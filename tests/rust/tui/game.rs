@@ -47,7 +47,7 @@ const SLOW_REQUEST: &str = "second-worker hold deliver deliver wait wait release
 pub(super) fn level(number: usize, keys: &str) -> App {
     let mut app = app("naive-retry", "none", Appearance::default());
     press(&mut app, "j");
-    app.analysis.challenges.choice = number - 1;
+    app.challenges_mut().choice = number - 1;
     press(&mut app, "Enter");
     play(&mut app, keys);
     app
@@ -106,7 +106,7 @@ fn the_first_level_from_its_start_to_the_fix() {
     let won = screen(&app);
     press_in_vain(&mut app, "Enter 1 ]");
     play(&mut app, "space");
-    assert_eq!((app.screen, app.player.playing, app.trace().tally().charges), (Screen::Run, true, 1));
+    assert_eq!((app.drawn_screen(), app.player().playing, app.trace().tally().charges), (Screen::Run, true, 1));
     assert!(screen(&app).contains("Esc back"), "{}", screen(&app));
     play(&mut app, "Esc");
     assert_eq!(screen(&app), won);
@@ -186,7 +186,7 @@ fn the_fault_is_the_players_only_after_a_trick() {
 fn a_click_selects_a_level_and_a_second_one_opens_it() {
     let mut runtime = Runtime::new(level(1, "Esc"), |_, _| Ok(String::new()));
     runtime.resized(Size::new(80, 24));
-    let shown = |runtime: &Runtime| text(&drawn((80, 24), |frame| runtime.draw(frame)));
+    let shown = |runtime: &Runtime| text(&drawn((80, 24), |frame| _ = runtime.draw(frame)));
     let row = find(&shown(&runtime), "12 The lock");
     assert!(runtime.wants_mouse());
     runtime.click(row);
@@ -280,7 +280,7 @@ fn each_button_can_be_clicked() {
     for (columns, rows) in SIZES {
         let mut runtime = Runtime::new(level(2, ""), |_, _| Ok(String::new()));
         runtime.resized(Size::new(columns, rows));
-        let shown = |runtime: &Runtime| text(&drawn((columns, rows), |frame| runtime.draw(frame)));
+        let shown = |runtime: &Runtime| text(&drawn((columns, rows), |frame| _ = runtime.draw(frame)));
         for label in ["1  lose", "u  undo", "2  hold", "let time pass", "skip ahead", "release request 1"] {
             assert!(runtime.wants_mouse());
             runtime.click(find(&shown(&runtime), label));

@@ -88,7 +88,7 @@ fn at_the_end_of_a_run_the_arrow_names_where_it_leads() {
     press(&mut app, "End");
     assert!(bar(&app).starts_with(" → summary  ") && !bar(&app).contains("s summary"), "{}", bar(&app));
     press(&mut app, "→");
-    assert_eq!(app.screen, Screen::Summary);
+    assert_eq!(app.drawn_screen(), Screen::Summary);
 
     let mut talk = playing_page();
     press(&mut talk, "PgDn PgDn PgDn m ↓ Enter");

@@ -139,7 +139,10 @@ fn the_help_opens_on_the_main_keys_and_has_the_rest_behind_them() {
     assert!(screen(&app).contains("same as"), "{}", screen(&app));
     press(&mut app, "→");
     assert!(screen(&app).contains("a delayed message"), "{}", screen(&app));
-    assert_eq!((app.overlay, app.screen, app.clock_time()), (Some(Overlay::Help(3)), Screen::Run, Time::ZERO));
+    assert_eq!(
+        (app.overlay(), app.drawn_screen(), app.clock_time()),
+        (Some(Overlay::Help(3)), Screen::Run, Time::ZERO)
+    );
 }
 
 #[test]
@@ -182,7 +185,7 @@ fn the_key_bar_offers_why_for_a_run() {
         assert!(bar.contains("w why") && bar.trim().split("  ").count() <= 9, "{keys}: {bar}");
         assert!(screen(&app).contains("x what if  c compare"), "{}", screen(&app));
         press(&mut app, "w");
-        assert_eq!(app.screen, Screen::Why, "{keys}");
+        assert_eq!(app.drawn_screen(), Screen::Why, "{keys}");
     }
 }
 

@@ -434,7 +434,7 @@ fn a_second_terminal_shows_the_notes_and_the_next_page() {
     let folder = std::env::temp_dir().join(format!("retryscope-notes-{}", std::process::id()));
     let position = NotesFolder(folder.clone());
     let mut notes_view = NotesView::new(position.clone(), Appearance::default());
-    let picture = |notes_view: &NotesView| text(&drawn((60, 18), |frame| notes_view.draw(frame)));
+    let picture = |notes_view: &NotesView| text(&drawn((60, 18), |frame| _ = notes_view.draw(frame)));
     insta::assert_snapshot!("notes-waiting", picture(&notes_view));
 
     let mut presenter = Presenter::register(position).expect("nobody else presents");

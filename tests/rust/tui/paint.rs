@@ -110,7 +110,7 @@ fn press_expecting(app: &mut App, names: &str, expects_effect: bool) -> ControlF
     let mut flow = ControlFlow::Continue;
     let mut before = Observation::of(app);
     for (name, number) in names.split_whitespace().zip(1..) {
-        let had_message = app.told.is_some();
+        let had_message = app.status_message().is_some();
         flow = app.key(key(name));
         let after = Observation::of(app);
         let has_effect =
@@ -132,10 +132,13 @@ struct Observation {
 
 impl Observation {
     fn of(app: &mut App) -> Self {
-        let message = app.told.take();
+        let message = app.status_message().cloned();
+        app.clear_message();
         let screen = render(app, SIZE);
-        app.told = message;
-        Self { clock: app.clock_time(), player: app.player, screen }
+        if let Some(message) = message {
+            app.show_message(message);
+        }
+        Self { clock: app.clock_time(), player: app.player(), screen }
     }
 }
 
@@ -174,7 +177,7 @@ fn char_of(name: &str) -> char {
 /// Renders the app and checks the invariants of every screen.
 pub(crate) fn paint(app: &App, size: (u16, u16)) -> Buffer {
     let buffer = render(app, size);
-    assert_sound(&buffer, app.look);
+    assert_sound(&buffer, app.appearance());
     buffer
 }
 

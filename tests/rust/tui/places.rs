@@ -1,7 +1,6 @@
 //! Every screen opens over the current place, and Esc gives that place back.
 
 use ratatui::layout::Size;
-use retryscope::model::Time;
 use retryscope_screen::internal::app::seat::{Seat, SeatInput, SeatTemplate};
 use retryscope_screen::internal::app::{App, Screen};
 use retryscope_screen::internal::runs::task::Spawner;
@@ -149,7 +148,7 @@ fn the_root_is_never_closed_and_the_stack_is_bounded() {
     let mut app = levels();
     press_unchecked(&mut app, &"y s o ".repeat(20));
     press_unchecked(&mut app, "Esc Esc Esc");
-    assert_eq!(app.screen, Screen::Challenges);
+    assert_eq!(app.drawn_screen(), Screen::Levels);
 
     let mut app = opened();
     let root = screen(&app);
@@ -163,7 +162,7 @@ fn the_screens_of_a_finished_game_are_about_the_run_that_was_played() {
     for (key, opens) in [("w", Screen::Why), ("x", Screen::WhatIf), ("c", Screen::Compare)] {
         let mut app = levels();
         press(&mut app, &format!("{WIN} m {key}"));
-        assert_eq!(app.screen, opens);
+        assert_eq!(app.drawn_screen(), opens);
         assert_eq!(Why::new(app.trace(), app.trace().end()).charges.len(), 2, "{key}");
 
         let mut app = levels();
@@ -195,34 +194,10 @@ fn a_locked_talk_still_takes_questions_and_keeps_its_page() {
 }
 
 #[test]
-fn a_program_can_write_the_screen() {
-    for (written, key) in [(Screen::Summary, "s"), (Screen::Cases, "o"), (Screen::Challenges, "j"), (Screen::Why, "w")]
-    {
-        let mut by_program = opened();
-        let mut by_key = opened();
-        by_program.analysis.why = Some(Why::new(by_program.trace(), by_program.trace().end()));
-        by_program.screen = written;
-        press(&mut by_key, key);
-        for keys in ["", "↓", "Esc"] {
-            press(&mut by_program, keys);
-            press(&mut by_key, keys);
-            assert_eq!(screen(&by_program), screen(&by_key), "{written:?} {keys}");
-        }
-    }
-
-    let mut app = opened();
-    press(&mut app, "→ s");
-    app.screen = Screen::Run;
-    press(&mut app, "→");
-    assert_eq!((app.screen, app.clock_time()), (Screen::Run, Time::from_ms(2_000)));
-    press_in_vain(&mut app, "Esc");
-}
-
-#[test]
 fn the_mouse_picks_a_level() {
     let mut runtime = Runtime::new(levels(), |_, _| Ok(String::new()));
     runtime.resized(Size::new(SIZE.0, SIZE.1));
-    let shown = |runtime: &Runtime| text(&drawn(SIZE, |frame| runtime.draw(frame)));
+    let shown = |runtime: &Runtime| text(&drawn(SIZE, |frame| _ = runtime.draw(frame)));
     let level = find(&shown(&runtime), "Break the lookup");
     assert!(runtime.wants_mouse());
     runtime.click(level);

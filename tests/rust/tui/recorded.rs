@@ -138,19 +138,20 @@ fn esc_restores_the_previous_run() {
         let mut app = open(&own, Appearance::default());
         // Move to another cell of the grid.
         press(&mut app, "f ] ]");
-        let open =
-            |app: &App| (app.trace().scenario().clone(), app.clock_time(), app.grid().faults.clone(), app.future);
+        let open = |app: &App| {
+            (app.trace().scenario().clone(), app.clock_time(), app.grid().faults.clone(), app.shows_future())
+        };
         let before = open(&app);
         for key in keys.split(' ') {
             press(&mut app, key);
             app.finish_tasks();
         }
-        assert_eq!((app.screen, open(&app)), (Screen::Run, before), "{keys}");
+        assert_eq!((app.drawn_screen(), open(&app)), (Screen::Run, before), "{keys}");
     }
     for keys in ["] o Enter ] Esc Esc", "s p Esc", "s z Esc"] {
         let mut app = imported(BROWSER);
         press(&mut app, keys);
-        assert!(app.is_observed() && app.screen == Screen::Run, "{keys}");
+        assert!(app.is_observed() && app.drawn_screen() == Screen::Run, "{keys}");
     }
 }
 
@@ -163,7 +164,7 @@ fn resetting_the_lab_closes_why() {
         press(&mut app, "w");
         app.advance(Duration::ZERO);
         press(&mut app, "→");
-        assert_eq!((app.screen, app.trace().ledger().len()), (Screen::Run, charges));
+        assert_eq!((app.drawn_screen(), app.trace().ledger().len()), (Screen::Run, charges));
     };
     is_in(&imported(BROWSER), 0);
     is_in(&charged(3), 3);
@@ -195,7 +196,10 @@ fn the_keys_of_a_lab_do_what_they_say() {
     press(&mut app, "w ↓");
     press_in_vain(&mut app, "Enter");
     app.advance(Duration::from_millis(50));
-    assert!(app.screen == Screen::Why && app.is_observed(), "the fixed run would disconnect the view from the lab");
+    assert!(
+        app.drawn_screen() == Screen::Why && app.is_observed(),
+        "the fixed run would disconnect the view from the lab"
+    );
     press(&mut app, "Esc Esc");
     press_unchecked(&mut app, "F2 f");
     let said = text(&paint(&app, (80, 24)));

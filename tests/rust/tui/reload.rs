@@ -46,13 +46,17 @@ fn an_invalid_reload_keeps_the_last_valid_run() {
 #[test]
 fn reloading_keeps_the_current_screen() {
     let mut app = open(&case("plain-retry"), Appearance::default());
-    for (key, before) in
-        [("c", Screen::Compare), ("w", Screen::Why), ("x", Screen::WhatIf), ("s", Screen::Summary), ("i", Screen::Edit)]
-    {
+    for (key, before) in [
+        ("c", Screen::Compare),
+        ("w", Screen::Why),
+        ("x", Screen::WhatIf),
+        ("s", Screen::Summary),
+        ("i", Screen::Editor),
+    ] {
         press(&mut app, key);
         for file in ["stored-failure", "plain-retry"] {
             app.reload_spec(Ok(RunSpec::from_scenario(case(file))));
-            assert_eq!((app.screen, app.trace().scenario()), (before, &case(file)));
+            assert_eq!((app.drawn_screen(), app.trace().scenario()), (before, &case(file)));
         }
         // An invalid file is reported in full there too.
         for over in ["", "d"] {
@@ -107,11 +111,11 @@ fn a_file_saved_during_a_lesson_is_announced_but_not_loaded() {
     let mut press = |names: &str| {
         runtime.advance(Duration::ZERO);
         for name in names.split_whitespace() {
-            runtime.key(key(name));
+            runtime.key(key(name), None);
             runtime.advance(Duration::ZERO);
         }
         let mut terminal = Terminal::new(TestBackend::new(80, 24)).expect("a buffer");
-        terminal.draw(|frame| runtime.draw(frame)).expect("a buffer");
+        terminal.draw(|frame| _ = runtime.draw(frame)).expect("a buffer");
         text(terminal.backend().buffer())
     };
     press("l → .");
@@ -145,5 +149,5 @@ fn a_reloaded_file_is_not_an_edit_that_esc_would_discard() {
     press(&mut app, "Enter");
     app.reload_spec(Ok(RunSpec::from_scenario(case("stored-failure"))));
     press(&mut app, "Esc");
-    assert_eq!(app.screen, Screen::Summary, "{}", screen(&app));
+    assert_eq!(app.drawn_screen(), Screen::Summary, "{}", screen(&app));
 }

@@ -94,15 +94,15 @@ fn stepping_past_the_end_opens_the_summary_and_esc_leads_back() {
     for step in ["→", "PgDn"] {
         let mut app = opened();
         press(&mut app, &format!("End {step}"));
-        assert_eq!((app.screen, app.grid().choice), (Screen::Summary, app.grid().chosen));
+        assert_eq!((app.drawn_screen(), app.grid().choice), (Screen::Summary, app.grid().chosen));
         assert!(screen(&app).contains("Pin the key"));
         press(&mut app, "→ Enter");
-        assert_eq!((app.screen, app.clock_time(), app.grid().chosen.strategy), (Screen::Run, Time::ZERO, 2));
+        assert_eq!((app.drawn_screen(), app.clock_time(), app.grid().chosen.strategy), (Screen::Run, Time::ZERO, 2));
         press(&mut app, "Esc");
-        assert_eq!(app.screen, Screen::Summary);
+        assert_eq!(app.drawn_screen(), Screen::Summary);
         press(&mut app, "Esc");
         press_unchecked(&mut app, "Esc");
-        assert_eq!(app.screen, Screen::Run, "Esc does not go round");
+        assert_eq!(app.drawn_screen(), Screen::Run, "Esc does not go round");
     }
 }
 
@@ -127,16 +127,16 @@ fn selectors_and_cells_are_clickable() {
         let mut runtime = Runtime::new(opened(), |_, _| Ok(String::new()));
         runtime.resized(Size::new(columns, rows));
         let click = |runtime: &mut Runtime, target: &str, expected: &str| {
-            let shown = |runtime: &Runtime| text(&drawn((columns, rows), |frame| runtime.draw(frame)));
+            let shown = |runtime: &Runtime| text(&drawn((columns, rows), |frame| _ = runtime.draw(frame)));
             assert!(runtime.wants_mouse());
             runtime.click(find(&shown(runtime), target));
             assert!(shown(runtime).contains(expected), "{}", shown(runtime));
         };
         click(&mut runtime, "4 pinned", "[4 pinned key]");
         click(&mut runtime, "redelivery", "[redelivery]");
-        runtime.key(key("s"));
+        runtime.key(key("s"), None);
         click(&mut runtime, "CHARGES", "[lost-ack]");
-        runtime.key(key("o"));
+        runtime.key(key("o"), None);
         assert!(!runtime.wants_mouse(), "the sources of the cases can be selected and copied");
     }
 }

@@ -9,7 +9,7 @@ use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Size;
 use ratatui::style::{Color, Modifier};
 use retryscope::model::{Scenario, Time};
-use retryscope_screen::internal::app::{App, Overlay, Screen};
+use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::theme::rgb::rgb;
 use retryscope_screen::internal::theme::{Appearance, Theme};
 
@@ -85,7 +85,7 @@ fn each_fault_at_its_key_moment() {
         let app = at(strategy, fault, second, Theme::Light);
         for (columns, rows) in SIZES {
             let name = format!("{fault}-{second}s-{columns}x{rows}-light");
-            insta::assert_snapshot!(name, with_styles(&paint(&app, (columns, rows)), app.look));
+            insta::assert_snapshot!(name, with_styles(&paint(&app, (columns, rows)), app.appearance()));
         }
     }
 }
@@ -93,7 +93,7 @@ fn each_fault_at_its_key_moment() {
 #[test]
 fn the_monochrome_theme_uses_bold_and_reverse() {
     let app = at("verify-then-retry", "late-commit", 90, Theme::Mono);
-    insta::assert_snapshot!("late-commit-90s-80x24-mono", with_styles(&paint(&app, (80, 24)), app.look));
+    insta::assert_snapshot!("late-commit-90s-80x24-mono", with_styles(&paint(&app, (80, 24)), app.appearance()));
 }
 
 /// WCAG 2 requires a contrast of 4.5 for text.
@@ -123,10 +123,10 @@ fn the_late_commit_from_start_to_end() {
 #[test]
 fn in_ascii() {
     let mut app = at("verify-then-retry", "late-commit", 37, Theme::Default);
-    app.look.ascii = true;
+    app.appearance_mut().ascii = true;
     insta::assert_snapshot!("late-commit-37s-80x24-ascii", screen(&app));
     // This text is shared with the command line and does not come from the theme.
-    let mut app = crate::tui::paint::app("exponential-backoff", "none", app.look);
+    let mut app = crate::tui::paint::app("exponential-backoff", "none", app.appearance());
     press(&mut app, "d");
     assert!(crate::tui::paint::words(&screen(&app)).contains("x2 up to"));
 }
@@ -135,12 +135,11 @@ fn in_ascii() {
 fn the_summary_and_the_help() {
     let mut app = at("verify-then-retry", "late-commit", 37, Theme::Default);
     for (columns, rows) in SIZES {
-        app.overlay = Some(Overlay::Help(0));
+        press(&mut app, "?");
         insta::assert_snapshot!(format!("help-{columns}x{rows}"), text(&paint(&app, (columns, rows))));
-        app.overlay = None;
-        app.screen = Screen::Summary;
+        press(&mut app, "Esc s");
         insta::assert_snapshot!(format!("summary-{columns}x{rows}"), text(&paint(&app, (columns, rows))));
-        app.screen = Screen::Run;
+        press(&mut app, "Esc");
     }
 }
 

@@ -293,7 +293,7 @@ fn a_phone_reaches_each_of_the_16_runs_and_asks_what_if() {
     phone.tap("the service is slow");
     assert!(phone.text().contains("╭ What if") && phone.frame().announcement.goal.starts_with("If the service"));
     phone.tap("3 the service is slow");
-    assert_eq!(phone.seat.app().screen, Screen::Run);
+    assert_eq!(phone.seat.app().drawn_screen(), Screen::Run);
 }
 
 #[test]
@@ -361,7 +361,7 @@ fn equal_submissions_are_graded_once_and_a_cancelled_one_never_counts() {
 fn work_on_one_level_is_never_graded_as_another_and_survives_other_screens() {
     let mut phone = Phone::upright();
     phone.keys("Esc 4 Enter → s ← ↑ Enter Esc Esc Esc");
-    assert_eq!((phone.seat.app().screen, phone.seat.standing().open), (Screen::Challenges, None));
+    assert_eq!((phone.seat.app().drawn_screen(), phone.seat.standing().open), (Screen::Levels, None));
     phone.keys("8 j j Enter Enter");
     phone.search();
     assert_eq!(phone.seat.standing().marks, [None; 14], "{}", phone.text());
@@ -450,11 +450,11 @@ proptest! {
             phone.seat.handle_input(&input);
             phone.frame();
             let app = phone.seat.app();
-            prop_assert!(app.lesson().is_none() && !app.lesson_state().is_quiz_hiding_answers() && !app.notes);
-            prop_assert!(!matches!(app.screen, Screen::Evidence | Screen::Cases), "{:?}", app.screen);
-            prop_assert!(app.screen != Screen::Edit || app.challenges().open.is_some());
-            prop_assert!(app.screen != Screen::Challenges || app.challenges().open.is_none());
-            prop_assert!(!matches!(app.overlay, Some(Overlay::Join | Overlay::Blank)));
+            prop_assert!(app.lesson().is_none() && !app.lesson_state().is_quiz_hiding_answers() && !app.shows_notes());
+            prop_assert!(!matches!(app.drawn_screen(), Screen::Search | Screen::Incidents), "{:?}", app.drawn_screen());
+            prop_assert!(app.drawn_screen() != Screen::Editor);
+            prop_assert!(app.drawn_screen() != Screen::Levels || app.challenges().open.is_none());
+            prop_assert!(!matches!(app.overlay(), Some(Overlay::Join | Overlay::Blank)));
         }
     }
 }
@@ -507,7 +507,7 @@ fn the_button_for_the_levels_works_while_a_message_is_shown() {
     let mut phone = Phone::upright();
     phone.keys("q");
     phone.press("Esc");
-    assert_eq!(phone.seat.app().screen, Screen::Challenges);
+    assert_eq!(phone.seat.app().drawn_screen(), Screen::Levels);
 }
 
 #[test]

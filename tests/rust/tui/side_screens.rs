@@ -26,7 +26,7 @@ const LARGE: (u16, u16) = (200, 55);
 fn each_run_of_lesson(mut visit: impl FnMut(&mut App)) {
     let mut seen: Vec<RunSpec> = Vec::new();
     each_page(lesson(), |app| {
-        let shows_run = app.screen == Screen::Run && app.slide().is_none() && !is_question(app.lesson_state());
+        let shows_run = app.drawn_screen() == Screen::Run && app.slide().is_none() && !is_question(app.lesson_state());
         if shows_run && !seen.contains(app.trace().spec()) {
             seen.push(app.trace().spec().clone());
             visit(app);
@@ -203,7 +203,7 @@ fn why_describes_the_run_of_the_page() {
         let shown = text(&paint(app, LARGE));
         let ends_causes = |line: &str| line.trim_start().starts_with("Fix ") || line.contains('╭');
         let causes = words(&shown.lines().skip(1).take_while(|line| !ends_causes(line)).collect::<Vec<_>>().join(" "));
-        assert_eq!((app.screen, app.trace().events()), (Screen::Why, on_page.events()), "{shown}");
+        assert_eq!((app.drawn_screen(), app.trace().events()), (Screen::Why, on_page.events()), "{shown}");
         assert_title_names_run(app, &on_page);
         assert_statements_hold(&causes, &on_page);
         assert!(!is_right(&on_page) || !shown.contains("watch the fix"), "{shown}");
@@ -264,7 +264,7 @@ fn a_rewording_without_a_retry_is_not_called_already_true() {
 fn compare_opens_finished_from_a_page_that_has_shown_every_effect() {
     let mut pages_that_end_early = 0;
     each_page(lesson(), |app| {
-        let shows_run = app.screen == Screen::Run && app.slide().is_none() && !is_question(app.lesson_state());
+        let shows_run = app.drawn_screen() == Screen::Run && app.slide().is_none() && !is_question(app.lesson_state());
         if !shows_run || app.trace().ledger().iter().any(|effect| effect.at > app.clock_time()) {
             return;
         }

@@ -4,7 +4,7 @@ use ratatui::buffer::Buffer;
 use retryscope::model::task::{Args, Name};
 use retryscope::model::text::{Text, width};
 use retryscope::model::{Fault, Scenario, Strategy, TICK, Task, Time};
-use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::internal::app::App;
 use retryscope_screen::internal::frame::window::SIZE_MIN;
 use retryscope_screen::internal::theme::{Appearance, Theme};
 
@@ -99,12 +99,12 @@ fn every_screen_renders_at_sampled_sizes_and_in_every_theme() {
             // Below the minimum, all screens show the same message.
             let small = size.0 < SIZE_MIN.0 || size.1 < SIZE_MIN.1;
             if (n + m).is_multiple_of(if small { SCREENS.len() } else { 10 }) {
-                app.look = APPEARANCES[m % APPEARANCES.len()];
+                *app.appearance_mut() = APPEARANCES[m % APPEARANCES.len()];
                 paint(&app, *size);
             }
         }
         for appearance in sampled(APPEARANCES.into_iter().cycle().skip(n).take(APPEARANCES.len()), 7) {
-            app.look = appearance;
+            *app.appearance_mut() = appearance;
             paint(&app, (80, 24));
         }
     }
@@ -121,7 +121,7 @@ fn every_run_renders_at_and_after_each_event() {
         for (m, at) in sampled(instants.into_iter().enumerate(), 8) {
             app.set_clock(at);
             for k in sampled([0, 2], 2) {
-                app.look = APPEARANCES[(n + m + k) % APPEARANCES.len()];
+                *app.appearance_mut() = APPEARANCES[(n + m + k) % APPEARANCES.len()];
                 paint(&app, SIZES[(n + m + k) % SIZES.len()]);
             }
         }
@@ -232,7 +232,7 @@ fn verdicts(buffer: &Buffer) -> Vec<(u16, u16)> {
 #[test]
 fn no_name_breaks_a_border() {
     let mut plain = named("mine");
-    plain.screen = Screen::Summary;
+    press(&mut plain, "s");
     for (n, name) in hostile().iter().enumerate() {
         let mut app = named(name);
         let moments = [0, 2, 37, 39, 90, 92].into_iter().flat_map(|secs| SIZES.map(|size| (secs, size)));
@@ -241,7 +241,7 @@ fn no_name_breaks_a_border() {
             let drawn = paint(&app, size);
             Stage::on(&drawn).assert_borders_intact(&drawn);
         }
-        app.screen = Screen::Summary;
+        press(&mut app, "s");
         for size in sampled([(80, 24), SIZE_MIN, (60, 18), (120, 40)], 4) {
             let drawn = paint(&app, size);
             let right = paint(&plain, size);

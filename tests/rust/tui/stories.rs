@@ -23,7 +23,7 @@ use crate::tui::stage::Stage;
 /// A two-line digest of the screen.
 fn frame(app: &App) -> String {
     let screen = paint(app, SIZE);
-    if app.screen != Screen::Run || Stage::below(&screen, 0).is_none() {
+    if app.drawn_screen() != Screen::Run || Stage::below(&screen, 0).is_none() {
         let bar = row(&screen, 0).replace('─', " ");
         let bar: Vec<&str> = bar.split("  ").map(str::trim).filter(|part| !part.is_empty()).collect();
         return if bar.is_empty() { "(nothing)".to_owned() } else { bar.join(", ") };
@@ -104,7 +104,7 @@ fn another_run_keeps_a_paused_moment_and_plays_only_if_the_last_one_did() {
             let mut app = opened();
             press(&mut app, &format!("{before} {key}"));
             assert_ne!(app.grid().chosen, opened().grid().chosen, "{key}");
-            assert_eq!((app.clock_time().as_ms(), app.player.playing), (ms, plays), "{before} {key}");
+            assert_eq!((app.clock_time().as_ms(), app.player().playing), (ms, plays), "{before} {key}");
         }
     }
 }
@@ -227,7 +227,7 @@ fn themes_cycle() {
     let themes: Vec<Theme> = (0..6)
         .map(|_| {
             press(&mut app, "t");
-            app.look.theme
+            app.appearance().theme
         })
         .collect();
     assert_eq!(themes, [Theme::Dark, Theme::Light, Theme::HighContrast, Theme::Mono, Theme::Default, Theme::Dark]);
@@ -242,7 +242,7 @@ fn caps_lock_and_other_layouts() {
             .split_whitespace()
             .map(|name| {
                 let flow = press(&mut app, name);
-                format!("{flow:?} {:?} {}", app.look.theme, frame(&app))
+                format!("{flow:?} {:?} {}", app.appearance().theme, frame(&app))
             })
             .collect();
         story
@@ -307,7 +307,7 @@ fn leaving_compare_snaps_the_clock_to_a_stop() {
 fn returning_to_the_list_pauses_playback() {
     let mut app = opened();
     press(&mut app, "o Enter space Esc");
-    assert_eq!(app.screen, Screen::Cases);
+    assert_eq!(app.drawn_screen(), Screen::Incidents);
     assert_valid(&app);
 }
 
@@ -322,10 +322,10 @@ fn assert_valid(app: &App) {
         assert!(cell.strategy < app.grid().strategies.len() && cell.fault < app.grid().faults.len());
     }
     assert_eq!(&app.grid().scenario(app.grid().chosen), app.trace().scenario());
-    let is_visible =
-        app.overlay.is_none() && matches!(app.screen, Screen::Run | Screen::WhatIf | Screen::Compare | Screen::Summary);
+    let is_visible = app.overlay().is_none()
+        && matches!(app.drawn_screen(), Screen::Run | Screen::WhatIf | Screen::Compare | Screen::Summary);
     // A page's playback is suspended under an overlay.
-    assert!(!app.player.playing || is_visible || app.lesson().is_some(), "playback is suspended");
+    assert!(!app.player().playing || is_visible || app.lesson().is_some(), "playback is suspended");
     paint(app, SIZE);
 }
 
@@ -353,7 +353,7 @@ proptest! {
         }
         press_unchecked(&mut app, ". . Esc Esc");
         // From a case, Esc leads to the list first.
-        while app.screen != Screen::Run || app.lesson().is_some() {
+        while app.drawn_screen() != Screen::Run || app.lesson().is_some() {
             press_unchecked(&mut app, "Esc");
         }
         // A step clears the hint that appears after leaving the lesson. The next key clears that step's own message.

@@ -123,7 +123,7 @@ fn the_lesson_summary_always_has_16_runs() {
     assert!(app.grid().cells().count() > 16 && !app.grid().has_own_contract());
     press(&mut app, "l End");
     let shown = screen(&app);
-    assert_eq!((app.screen, app.grid().cells().count()), (Screen::Summary, 16));
+    assert_eq!((app.drawn_screen(), app.grid().cells().count()), (Screen::Summary, 16));
     assert_eq!((shown.matches("2 CHARGES").count(), shown.matches("✓ 1 charge").count()), (7 + 1, 9 + 1), "{shown}");
 }
 

@@ -88,7 +88,7 @@ fn join_screen() -> App {
     let mut app = lesson();
     app.open_room(Phones::new(NoServer, String::new(), ""));
     host_workshop(&mut app, NoServer);
-    assert_eq!(app.overlay, Some(Overlay::Join));
+    assert_eq!(app.overlay(), Some(Overlay::Join));
     app
 }
 
@@ -105,7 +105,7 @@ fn tiny_sizes() -> impl Iterator<Item = (u16, u16)> {
 
 #[test]
 fn no_key_panics_on_any_screen_or_popup() {
-    let layer_of = |app: &App| (app.active_key_context(), app.overlay.as_ref().map(discriminant));
+    let layer_of = |app: &App| (app.active_key_context(), app.overlay().as_ref().map(discriminant));
     for (round, place) in PLACES.iter().enumerate() {
         for (key_round, name) in staggered(all_keys().iter().enumerate(), 8, round) {
             let mut app = place.open();
@@ -155,8 +155,8 @@ fn assert_no_key_panics<P: Program>(open: impl Fn() -> P) {
 
             let outcome = catch_unwind(AssertUnwindSafe(|| {
                 program.resized(size.into());
-                program.key(key(name));
-                drawn(size, |frame| program.draw(frame));
+                program.key(key(name), None);
+                drawn(size, |frame| _ = program.draw(frame));
             }));
 
             assert!(outcome.is_ok(), "{name} at {size:?}");
@@ -183,5 +183,5 @@ fn a_page_key_turns_the_help_in_a_window_without_room_for_it() {
 
     press_unchecked(&mut app, "PgDn");
 
-    assert_eq!(app.overlay, Some(Overlay::Help(1)));
+    assert_eq!(app.overlay(), Some(Overlay::Help(1)));
 }

@@ -34,7 +34,7 @@ fn the_late_charge_is_explained_by_an_early_lookup() {
     press(&mut app, "w");
     assert_snapshot!("why", screen(&app));
     press(&mut app, "Esc");
-    assert!(app.analysis.why.is_none());
+    assert!(app.why_state().is_none());
 }
 
 #[test]
@@ -45,7 +45,7 @@ fn every_cause_is_numbered_on_the_picture() {
         let size = if index < 16 { (80, 24) } else { (120, 55) };
         let stage = Stage::of(&app, size);
         let buffer = paint(&app, size);
-        let causes = app.analysis.why.as_ref().expect("an explanation").links.len();
+        let causes = app.why_state().expect("an explanation").links.len();
         for number in (1..=causes).map(|number| number.to_string()) {
             // The number looks the same in the list and on the picture.
             let listed = &buffer[(2, find(&stage.screen, &format!("  {number}   ")).y)];
@@ -86,12 +86,12 @@ fn enter_plays_the_fixed_run_and_esc_returns() {
     press(&mut app, "w");
     let why = screen(&app);
     press(&mut app, "Enter");
-    assert_eq!((app.screen, secs(&app), app.player.playing), (Screen::Run, 0, true));
+    assert_eq!((app.drawn_screen(), secs(&app), app.player().playing), (Screen::Run, 0, true));
     assert_eq!(selected_run(&app), "pinned key × late-commit");
     press(&mut app, "Esc");
     assert_eq!(screen(&app), why);
     press(&mut app, "Esc");
-    assert_eq!((app.screen, secs(&app), app.trace().tally().charges), (Screen::Run, 92, 2));
+    assert_eq!((app.drawn_screen(), secs(&app), app.trace().tally().charges), (Screen::Run, 92, 2));
 }
 
 #[test]
@@ -151,7 +151,7 @@ fn a_correct_run_needs_no_fix() {
     assert!(!shown.contains("Fix") && !shown.contains("watch the fix"), "{shown}");
     press_in_vain(&mut app, "Enter");
     press(&mut app, "w");
-    assert_eq!((secs(&app), app.screen), (5, Screen::Run));
+    assert_eq!((secs(&app), app.drawn_screen()), (5, Screen::Run));
 }
 
 #[test]
@@ -166,7 +166,7 @@ fn a_recorded_duplicate_gets_the_recipe_too() {
         press(&mut app, "End w");
         assert!(words(&screen(&app)).contains(fix), "{}", screen(&app));
         press(&mut app, "Enter Esc Esc");
-        assert!(app.is_observed() && app.screen == Screen::Run);
+        assert!(app.is_observed() && app.drawn_screen() == Screen::Run);
     }
 }
 

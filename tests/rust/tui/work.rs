@@ -167,7 +167,7 @@ fn what_if_simulates_only_the_selected_message() {
     app.set_clock(Time::from_ms(15_000));
     paint(&app, (120, 40));
     press(&mut app, "x Tab");
-    let what_if = app.analysis.what_if.as_mut().expect("it is open");
+    let what_if = app.message_faults_mut().expect("it is open");
     assert!(what_if.messages.len() > 500, "{}", what_if.messages.len());
     // Tab will select the last original request so far, which has the most alternatives.
     let is_copy = |message: &Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
@@ -175,7 +175,7 @@ fn what_if_simulates_only_the_selected_message() {
     what_if.message = what_if.messages.iter().rposition(is_wanted).expect("a request") - 1;
     let events = app.trace().events().len();
     let cost = counted(|| press_unchecked(&mut app, "Tab"));
-    let what_if = app.analysis.what_if.as_ref().expect("it is open");
+    let what_if = app.message_faults().expect("it is open");
     assert_eq!(what_if.alternatives.as_ref().map(Vec::len), Ok(5));
     assert!(cost <= 6 * events, "{cost} of {events}");
     // Build the changed run's lazy index first.

@@ -61,7 +61,7 @@ pub(crate) fn act(challenges: &mut Challenges, edit: &mut Edit, action: Action, 
 }
 
 /// Selects the key bindings of the open challenge.
-pub(crate) fn key_context(challenges: &Challenges, edit: Option<&Edit>) -> Context {
+pub(crate) fn key_context(challenges: &Challenges, edit: &Edit) -> Context {
     if let Some(state) = challenges.game_on_screen() {
         game::key_context(state)
     } else if challenges.shows_solved_fix() {
@@ -69,7 +69,7 @@ pub(crate) fn key_context(challenges: &Challenges, edit: Option<&Edit>) -> Conte
     } else if challenges.shows_fix_it_view() {
         Context::FixIt
     } else {
-        edit.map_or(Context::Edit, editor::key_context)
+        editor::key_context(edit)
     }
 }
 

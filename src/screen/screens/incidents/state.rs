@@ -7,7 +7,7 @@ use retryscope_core::trace::Trace;
 use crate::keys::step::{StepDirection, wrapping_step};
 
 #[derive(Clone, Debug)]
-pub struct Cases {
+pub(crate) struct Cases {
     /// Every case, regardless of the filter.
     pub all: Vec<Trace>,
     /// The kinds of fault, in order of first appearance.
@@ -42,7 +42,7 @@ impl Cases {
         self.filter.map(|index| &self.fault_kinds[index])
     }
 
-    pub fn listed(&self) -> impl Iterator<Item = &Trace> {
+    pub(crate) fn listed(&self) -> impl Iterator<Item = &Trace> {
         let kind = self.fault_filter();
         self.all.iter().filter(move |case| kind.is_none_or(|kind| kinds_of(case).contains(kind)))
     }

@@ -2,14 +2,14 @@
 
 use retryscope_core::internal::spec::RunSpec;
 
-use super::state::Evidence;
+use super::state::SearchScreen;
 use super::state::heat::{X_AXIS, Y_AXIS};
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::keys::{Action, Tab};
 use crate::screens::reply::ScreenReply;
 
 /// `current` is the run that both tabs vary.
-pub(crate) fn act(tabs: &mut Evidence, action: Action, current: &RunSpec) -> ScreenReply {
+pub(crate) fn act(tabs: &mut SearchScreen, action: Action, current: &RunSpec) -> ScreenReply {
     match (action, tabs.tab) {
         // The app has already refused a digit that is out of range.
         (Action::Nth(n), _) => tabs.turn_to(Tab::SHOWN[n]),

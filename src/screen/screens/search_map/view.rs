@@ -16,7 +16,7 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use retryscope_core::internal::names;
 
-use super::state::Evidence;
+use super::state::SearchScreen;
 use crate::explain::wording;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
@@ -25,7 +25,7 @@ use crate::stage::{circumstances, preview};
 use crate::theme::StyleRole;
 use crate::widgets::lines::{LineBuilder, skip_rows, write_line};
 
-pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &ViewInput<'_>) {
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &SearchScreen, input: &ViewInput<'_>) {
     let appearance = input.appearance;
     let scenario = input.trace().scenario();
     let title = format!(

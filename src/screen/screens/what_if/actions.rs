@@ -4,32 +4,22 @@
 use retryscope_core::internal::what_if::WhatIfQuestion;
 use retryscope_core::model::Time;
 
-use super::state::QuestionList;
+use super::state::{QuestionList, WhatIf};
 use crate::frame::input::StatusMessage;
 use crate::keys::Action;
 use crate::keys::step::{StepDirection, wrapping_step};
 use crate::runs::grid::Grid;
-use crate::runs::message_faults::WhatIf as MessageFaults;
+use crate::runs::message_faults::MessageFaults;
 use crate::screens::reply::ScreenReply;
 
-/// Applies an action to the list of questions, or to the faults of one message if those are open.
-///
-/// `list` is `None` only if a user of the library has set `App::screen` directly. `faults` is `Some` while it covers
-/// the list. Tab sets and clears `faults`. `asked_at` is the clock's time before the screen opened.
-pub(crate) fn act(
-    list: Option<&mut QuestionList>,
-    faults: &mut Option<MessageFaults>,
-    action: Action,
-    grid: &Grid,
-    asked_at: Time,
-) -> ScreenReply {
-    match (action, list, faults) {
-        (Action::WhatIf, ..) => ScreenReply::Close,
-        (Action::Tab(way), Some(list), faults) => switch_message(list, faults, way, grid, asked_at),
-        (Action::Tab(_), None, _) => ScreenReply::Handled,
-        (_, _, Some(faults)) => act_on_message(faults, action, grid),
-        (_, Some(list), None) => act_in_list(list, action, grid),
-        (_, None, None) => ScreenReply::Ignored,
+/// Applies an action to the list of questions, or to the faults of one message if those are open. `asked_at` is the
+/// clock's time before the screen opened.
+pub(crate) fn act(state: &mut WhatIf, action: Action, grid: &Grid, asked_at: Time) -> ScreenReply {
+    match (action, &mut state.message_faults) {
+        (Action::WhatIf, _) => ScreenReply::Close,
+        (Action::Tab(way), faults) => switch_message(&mut state.questions, faults, way, grid, asked_at),
+        (_, Some(faults)) => act_on_message(faults, action, grid),
+        (_, None) => act_in_list(&mut state.questions, action, grid),
     }
 }
 

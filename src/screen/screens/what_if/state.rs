@@ -14,7 +14,26 @@ use crate::explain::what_if::answer::RunEnding;
 use crate::explain::what_if::reason;
 use crate::explain::wording::has_changed_call;
 use crate::runs::grid::Grid;
+use crate::runs::message_faults::MessageFaults;
 use crate::runs::side_by_side::{Row, Runs};
+
+#[derive(Debug)]
+pub(crate) struct WhatIf {
+    pub(crate) questions: QuestionList,
+    /// The other faults that one message could have. Tab opens them, and they then cover the questions.
+    pub(crate) message_faults: Option<MessageFaults>,
+}
+
+impl WhatIf {
+    pub(crate) fn new(grid: &Grid, rewording: Option<&Rewording>) -> Self {
+        Self { questions: QuestionList::new(grid, rewording), message_faults: None }
+    }
+
+    /// The runs that are side by side on screen.
+    pub(crate) fn runs(&self) -> &Runs {
+        self.message_faults.as_ref().map_or(&self.questions.runs, |faults| &faults.runs)
+    }
+}
 
 #[derive(Clone, Debug)]
 pub(crate) struct QuestionList {

@@ -7,10 +7,9 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use retryscope_core::internal::names;
 
-use super::state::QuestionList;
+use super::state::WhatIf;
 use crate::frame::input::ViewInput;
 use crate::frame::{chrome, titles};
-use crate::runs::message_faults::WhatIf as MessageFaults;
 use crate::stage::circumstances;
 use crate::stage::scene::Scene;
 use crate::stage::sequence::narrow;
@@ -22,21 +21,13 @@ use crate::widgets::pane::fill;
 const LIST_ROWS_MIN: u16 = 7;
 const PICTURE_ROWS: u16 = 14;
 
-/// `faults` takes the place of the list, if Tab has opened a message.
-pub(crate) fn draw(
-    frame: &mut Frame<'_>,
-    area: Rect,
-    list: Option<&QuestionList>,
-    faults: Option<&MessageFaults>,
-    input: &ViewInput<'_>,
-) {
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &WhatIf, input: &ViewInput<'_>) {
     let title = format!("What if  {}", circumstances::run_name(input));
     let status = titles::status_label(input, area.width);
     let body = geometry::content_area(chrome::draw_title_and_footer(frame, area, input, &title, &status));
-    if let Some(faults) = faults {
-        messages::draw(frame, body, input, faults);
-    } else if let Some(list) = list {
-        questions::draw(frame, body, input, list);
+    match &state.message_faults {
+        Some(faults) => messages::draw(frame, body, input, faults),
+        None => questions::draw(frame, body, input, &state.questions),
     }
 }
 

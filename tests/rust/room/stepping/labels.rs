@@ -40,7 +40,9 @@ fn has_done(speaker: &Speaker, before: &Before, name: &str, label: &str) -> bool
         "play" | "play on" => has_stayed && app.is_animating() && app.clock_time() >= before.at,
         "pause" => has_stayed && speaker.says_paused() && app.clock_time() == before.at,
         "replay" => {
-            has_stayed && app.is_animating() && (app.screen == Screen::Summary || app.clock_time() == Time::ZERO)
+            has_stayed
+                && app.is_animating()
+                && (app.drawn_screen() == Screen::Summary || app.clock_time() == Time::ZERO)
         }
         "tick" | "event" | "step back" => {
             let is_forward = matches!(name, "→" | ">" | "]");
@@ -54,19 +56,24 @@ fn has_done(speaker: &Speaker, before: &Before, name: &str, label: &str) -> bool
         "answer" | "add hand" => has_stayed && lesson.poll().choice == index_of_digit,
         "hands" => has_stayed && !lesson.phones && speaker.screen() != before.screen,
         "show votes" | "hide votes" => lesson.phones && lesson.poll().is_shown == (label == "show votes"),
-        "select" => has_stayed && app.screen == Screen::Summary && app.told.is_none() && !speaker.says_paused(),
+        "select" => {
+            has_stayed
+                && app.drawn_screen() == Screen::Summary
+                && app.status_message().is_none()
+                && !speaker.says_paused()
+        }
         "code" | "hide" => has_stayed && speaker.screen() != before.screen,
 
         "strategy" | "pick a strategy and a fault" => {
             app.active_key_context() == Context::Run && Some(app.grid().chosen.strategy) == index_of_digit
         }
         "open" => app.active_key_context() == Context::Run,
-        "compare" => app.screen == Screen::Compare,
-        "what if" => app.screen == Screen::WhatIf,
-        "summary" => app.screen == Screen::Summary,
+        "compare" => app.drawn_screen() == Screen::Compare,
+        "what if" => app.drawn_screen() == Screen::WhatIf,
+        "summary" => app.drawn_screen() == Screen::Summary,
         "questions" => speaker.screen().contains("Questions from the audience"),
         "menu" => speaker.key_bar_says("chapters"),
-        "help" => matches!(app.overlay, Some(Overlay::Help(_))),
+        "help" => matches!(app.overlay(), Some(Overlay::Help(_))),
         _ => panic!("the label {label:?} has no test"),
     }
 }
@@ -87,7 +94,7 @@ fn every_key_on_the_bar_does_what_its_label_says() {
     for mut speaker in speakers(Start::all(), 3, 23) {
         for _ in 0..20 {
             // A message covers the bar until the next key.
-            if speaker.app.told.is_some() {
+            if speaker.app.status_message().is_some() {
                 speaker.press_after(0, "Del");
             }
             speaker.wait_for_random_time();

@@ -19,7 +19,8 @@ fn last_page() -> App {
 }
 
 fn is_on_last_page(app: &App) -> bool {
-    app.screen == Screen::Summary && app.lesson().is_some_and(|lesson| lesson.is_at_end() && !lesson.is_advanced())
+    app.drawn_screen() == Screen::Summary
+        && app.lesson().is_some_and(|lesson| lesson.is_at_end() && !lesson.is_advanced())
 }
 
 #[test]
@@ -49,7 +50,10 @@ fn every_run_can_be_selected_stepped_through_and_left() {
         let mut app = last_page();
         let cell = app.grid().cells().find(|cell| app.grid().scenario(*cell) == scenario).expect("a cell");
         press(&mut app, &format!("↑ {} {} Enter", "↓ ".repeat(cell.fault), "← ".repeat(3 - cell.strategy)));
-        assert_eq!((app.screen, app.clock_time(), app.trace().scenario()), (Screen::Run, Time::ZERO, &scenario));
+        assert_eq!(
+            (app.drawn_screen(), app.clock_time(), app.trace().scenario()),
+            (Screen::Run, Time::ZERO, &scenario)
+        );
         press(&mut app, "→");
         assert!(app.clock_time() > Time::ZERO);
         press(&mut app, ["Esc", "s", "End →", "End PgDn"][index % 4]);
@@ -84,12 +88,12 @@ fn the_key_bar_offers_exactly_the_arrows_that_move_the_cursor() {
             press_unchecked(&mut app, &format!("{opening} {keys}"));
             let before = screen(&app);
             let bar = before.lines().last().expect("a key bar");
-            assert!(app.screen == Screen::Summary && bar.contains(" select"), "{opening} {keys}\n{before}");
+            assert!(app.drawn_screen() == Screen::Summary && bar.contains(" select"), "{opening} {keys}\n{before}");
 
             let is_last_page = is_on_last_page(&app);
             let cursor = app.grid().choice;
             press_unchecked(&mut app, arrow);
-            let has_stayed = app.screen == Screen::Summary;
+            let has_stayed = app.drawn_screen() == Screen::Summary;
             assert_eq!(
                 bar.split("  ").any(|hint| hint.contains(arrow) && hint.ends_with(" select")),
                 has_stayed && app.grid().choice != cursor,

@@ -24,7 +24,7 @@ impl PlayingPage {
         let file = json!({ "title": "T", "about": "A", "chapters": [{ "title": "C", "beats": [beat] }] });
         let lesson = LessonState::of_talk(Talk::from_json(&file.to_string()).unwrap());
         let mut app = App::with_lesson(lesson, Appearance::default()).unwrap();
-        app.medium = Medium::Page;
+        app.replace_medium(Medium::Page);
         Self { schedule: page_schedule(app.lesson_state(), &[app.trace()]), app }
     }
 

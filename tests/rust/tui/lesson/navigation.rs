@@ -114,12 +114,12 @@ fn home_and_end_reach_the_first_page_and_the_summary_from_any_page() {
             }
             press_unchecked(&mut app, key);
             assert_eq!((page(&app), app.time_to_next_advance()), (expected, None), "{key} on page {from}");
-            assert_eq!(app.screen == Screen::Summary, key == "End");
+            assert_eq!(app.drawn_screen() == Screen::Summary, key == "End");
         }
     }
     let mut app = page_where(LessonState::is_advanced);
     press(&mut app, "End");
-    assert!(app.screen == Screen::Summary && !app.lesson_state().is_advanced());
+    assert!(app.drawn_screen() == Screen::Summary && !app.lesson_state().is_advanced());
     press(&mut app, "Home");
     assert!(app.lesson_state().is_first_page());
 }
@@ -142,12 +142,12 @@ fn paging_stops_on_the_summary_which_links_to_the_advanced_chapters() {
         let mut app = start(state);
         let (_, pages) = app.lesson_state().page_number_and_count();
         press_unchecked(&mut app, &"→ ".repeat(4 * pages));
-        assert_eq!((app.screen, page(&app)), (Screen::Summary, pages));
+        assert_eq!((app.drawn_screen(), page(&app)), (Screen::Summary, pages));
         let link = app.lesson_state().links()[0];
         press(&mut app, &format!("{} Enter", link.key));
         assert!(app.lesson_state().is_advanced() && app.lesson_state().page_number_and_count().0 == 1);
         press(&mut app, "←");
-        assert_eq!((app.screen, page(&app)), (Screen::Summary, pages));
+        assert_eq!((app.drawn_screen(), page(&app)), (Screen::Summary, pages));
     }
 }
 
@@ -155,9 +155,9 @@ fn paging_stops_on_the_summary_which_links_to_the_advanced_chapters() {
 fn closing_the_summary_shows_the_selected_run() {
     let mut app = opened();
     press(&mut app, "s s");
-    assert_eq!((app.screen, app.grid().chosen), (Screen::Run, app.grid().choice));
+    assert_eq!((app.drawn_screen(), app.grid().chosen), (Screen::Run, app.grid().choice));
     press(&mut app, "s Enter s s");
-    assert_eq!(app.screen, Screen::Run);
+    assert_eq!(app.drawn_screen(), Screen::Run);
 }
 
 #[test]

@@ -122,7 +122,7 @@ fn a_retold_challenge_has_the_same_solution_and_no_payment() {
 #[test]
 fn a_retold_challenge_keeps_its_progress() {
     let mut app = own_talk(TICKET);
-    app.analysis.challenges.progress.insert("The missing charge".to_owned(), true);
+    app.challenges_mut().progress.insert("The missing charge".to_owned(), true);
     press(&mut app, "j");
     let solved = app.challenges().iter_with_status().filter(|(_, status)| status.is_some());
     assert_eq!(solved.map(|(challenge, _)| &*challenge.name).collect::<Vec<_>>(), ["The missing support ticket"]);

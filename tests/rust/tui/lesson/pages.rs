@@ -72,7 +72,7 @@ fn no_text_is_truncated_on_small_screens() {
             }
             // A long link loses its scheme, so that it stays on one row.
             assert!(staging.source.iter().all(|link| shown.contains(link.trim_start_matches("https://"))), "{shown}");
-            assert!(app.screen != Screen::Summary || shown.matches("2 CHARGES").count() == 7 + 1, "{shown}");
+            assert!(app.drawn_screen() != Screen::Summary || shown.matches("2 CHARGES").count() == 7 + 1, "{shown}");
         }
     });
 }
@@ -89,7 +89,7 @@ fn every_run_of_the_main_lesson_is_shown_whole_at_80x24() {
 }
 
 fn shows_run(app: &App) -> bool {
-    app.screen == Screen::Run && app.slide().is_none()
+    app.drawn_screen() == Screen::Run && app.slide().is_none()
 }
 
 /// Only code, or a second run, may move the stage down, and only large keys may move it up. Its bottom
@@ -141,7 +141,7 @@ fn a_lesson_without_staging_shows_changes_only_for_a_new_strategy() {
     let mut introduced = Vec::new();
     let mut diffs = 0;
     each_page(start(LessonState::new(main_lesson())), |app| {
-        if app.screen != Screen::Run {
+        if app.drawn_screen() != Screen::Run {
             return;
         }
         let strategy = &app.trace().scenario().strategy;

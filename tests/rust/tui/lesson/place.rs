@@ -26,7 +26,7 @@ fn with_closing_page() -> App {
 #[track_caller]
 fn assert_shows_the_16_runs(app: &App) {
     let shown = screen(app);
-    assert_eq!(app.screen, Screen::Summary, "{shown}");
+    assert_eq!(app.drawn_screen(), Screen::Summary, "{shown}");
     assert_eq!((&app.grid().strategies[..], &app.grid().faults[..]), (&Strategy::presets()[..], &Fault::presets()[..]));
     assert!(shown.contains("7 end in a duplicate") && shown.contains("A questions"), "{shown}");
 }

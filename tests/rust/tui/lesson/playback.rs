@@ -36,7 +36,7 @@ pub(super) fn playing_page() -> App {
 pub(super) fn state(app: &App) -> (usize, String, bool) {
     let shown = screen(app);
     let sentences = ["setup", "stop", "conclusion"].into_iter().filter(|word| shown.contains(&format!("The {word}.")));
-    (page(app), sentences.collect(), app.player.playing)
+    (page(app), sentences.collect(), app.player().playing)
 }
 
 #[test]
@@ -157,7 +157,7 @@ fn the_opening_page_plays_and_turns_at_the_first_press() {
 fn the_summary_plays_only_if_the_talk_leads_there() {
     let mut app = lesson();
     press(&mut app, "End");
-    assert!(app.screen == Screen::Summary && !app.is_animating());
+    assert!(app.drawn_screen() == Screen::Summary && !app.is_animating());
     // Any key ends the offer to undo the jump.
     press_unchecked(&mut app, "Del");
     let finished = screen(&app);
@@ -171,15 +171,15 @@ fn the_summary_plays_only_if_the_talk_leads_there() {
     press(&mut app, "PgDn PgDn");
     assert_eq!(screen(&app), finished);
     press(&mut app, "←");
-    assert_ne!(app.screen, Screen::Summary);
+    assert_ne!(app.drawn_screen(), Screen::Summary);
 }
 
 #[test]
 fn a_held_key_stops_on_the_outcome_and_at_the_question_of_a_room() {
     let is_dropped = |app: &mut App, ms| {
-        let before = (app.screen, page(app), app.clock_time());
+        let before = (app.drawn_screen(), page(app), app.clock_time());
         timed_key(app, key("→"), Some(Duration::from_millis(ms)));
-        (app.screen, page(app), app.clock_time()) == before
+        (app.drawn_screen(), page(app), app.clock_time()) == before
     };
     let mut app = opened();
     assert!(!is_dropped(&mut app, 30));

@@ -49,7 +49,7 @@ fn every_page_of_a_released_lesson_shows_its_words_and_its_focus() {
                 }
             }
             // A chat has no Timeline row.
-            if app.screen == Screen::Run && app.slide().is_none() && lesson.staging().chat.is_none() {
+            if app.drawn_screen() == Screen::Run && app.slide().is_none() && lesson.staging().chat.is_none() {
                 let highlighted = highlighted(app);
                 for (pane, title) in TITLES {
                     let is_focused = lesson.staging().focus.contains(&pane) || lesson.evidence_pane() == Some(pane);
@@ -69,7 +69,7 @@ fn focus_highlights_its_column_in_every_theme() {
         let mut app =
             present(&json!([{ "run": run, "at": "end", "focus": [name], "say": ["Look."] }]), Appearance::default());
         for appearance in APPEARANCES {
-            app.look = appearance;
+            *app.appearance_mut() = appearance;
             assert_eq!(highlighted(&app), [pane], "{appearance:?}");
         }
         press(&mut app, EXPLORE);

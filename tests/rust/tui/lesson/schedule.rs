@@ -49,7 +49,7 @@ fn the_notes_say_how_far_the_speaker_is_ahead_or_behind() {
         let _runtime =
             Runtime::new(on_page_3_after(talk, seconds), |_, _| Ok(String::new())).with_presenter(Some(presenter));
         let notes = NotesView::new(folder.clone(), Appearance::default());
-        let shown = text(&drawn(SIZE, |frame| notes.draw(frame)));
+        let shown = text(&drawn(SIZE, |frame| _ = notes.draw(frame)));
         assert!(shown.contains(expected), "{shown}");
     }
     std::fs::remove_dir_all(folder.0).expect("the folder exists");

@@ -40,7 +40,7 @@ fn each_paused_page(mut visit: impl FnMut(&mut App)) {
         let mut app = start(tour.lesson_state().clone());
         press_unchecked(&mut app, "r");
         app.advance(SECOND);
-        if app.player.playing {
+        if app.player().playing {
             press_unchecked(&mut app, "space");
             visit(&mut app);
             count += 1;
@@ -159,7 +159,7 @@ fn the_bar_of_a_finished_page_keeps_compare_at_every_width() {
 #[test]
 fn every_finished_page_with_a_run_offers_compare_unless_it_asks_a_question() {
     each_page(lesson(), |app| {
-        let has_run = app.screen == Screen::Run && app.slide().is_none();
+        let has_run = app.drawn_screen() == Screen::Run && app.slide().is_none();
         let offers_compare = has_run && !super::is_question(app.lesson_state());
         // The opening page needs a narrow bar for its ways to start.
         let widths: &[u16] = if app.lesson_state().is_title_page() { &[120] } else { &[60, 80, 120] };
@@ -180,7 +180,7 @@ fn a_moment_is_kept_across_strategies_faults_and_the_comparison() {
             press_unchecked(&mut app, switches);
 
             assert!(app.lesson().is_none(), "{to_timeout} {switches}");
-            assert_eq!((secs(&app), app.player.playing), (30, false), "{to_timeout} {switches}");
+            assert_eq!((secs(&app), app.player().playing), (30, false), "{to_timeout} {switches}");
         }
     }
 }
@@ -230,7 +230,7 @@ fn the_notes_of_a_paused_page_quote_only_what_is_on_screen() {
         let mut app = start(tour.lesson_state().clone());
         press_unchecked(&mut app, "<");
         let shown = words(&text(&paint(&app, (200, 55))));
-        if shown.contains("paused") && app.screen == Screen::Run {
+        if shown.contains("paused") && app.drawn_screen() == Screen::Run {
             for sentence in app.presenter_notes().say {
                 assert!(shown.contains(&sentence.replace('`', "")), "{sentence}\n{}", screen(&app));
             }
@@ -470,7 +470,7 @@ fn only_the_digit_of_the_offered_fix_plays_its_run() {
 
         press(&mut app, digit);
 
-        assert_eq!(app.player.playing, plays, "{digit}");
+        assert_eq!(app.player().playing, plays, "{digit}");
     }
 }
 

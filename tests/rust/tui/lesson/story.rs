@@ -275,7 +275,7 @@ fn both_lengths_have_an_api_without_keys_and_end_with_the_recipe_and_the_summary
         let Some((true, recipe)) = pages.last() else { panic!("no code comes before the summary") };
         assert!(recipe.contains("Pin the key") && recipe.contains("retryscope starter"), "{recipe}");
         let summary = screen(&app);
-        assert!(app.screen == Screen::Summary && summary.contains("Pin the key"), "{summary}");
+        assert!(app.drawn_screen() == Screen::Summary && summary.contains("Pin the key"), "{summary}");
     }
 }
 

@@ -33,7 +33,7 @@ fn after_any_key_esc_or_a_page_key_returns_to_the_page() {
     let keys: Vec<String> = NAMED.split(' ').map(str::to_owned).chain(characters).collect();
     for (round, number) in sampled(1..=lesson().lesson_state().page_number_and_count().1, 14).enumerate() {
         let page = on_page(number);
-        let reopen = || App::with_lesson(page.lesson_state().clone(), page.look).expect("short runs");
+        let reopen = || App::with_lesson(page.lesson_state().clone(), page.appearance()).expect("short runs");
         for key in staggered(&keys, 3, round) {
             let returns_with = |way: &str| {
                 let mut app = reopen();
@@ -56,7 +56,7 @@ fn page_clock_and_votes(app: &App) -> impl PartialEq + Debug + use<> {
     let (above_key_bar, _) = shown.trim_end().rsplit_once('\n').expect("a key bar");
     let votes: Vec<_> =
         app.lesson_state().questions_with_polls().map(|(.., poll)| (poll.picked, poll.hands.clone())).collect();
-    (app.lesson().map(LessonState::page), app.clock_time(), app.player, votes, above_key_bar.to_owned())
+    (app.lesson().map(LessonState::page), app.clock_time(), app.player(), votes, above_key_bar.to_owned())
 }
 
 #[test]
@@ -156,13 +156,13 @@ fn arrows_on_the_run_of_a_page_never_show_the_ending() {
     let mut pages = 0;
     each_page(lesson(), |page| {
         let (number, all) = page.lesson_state().page_number_and_count();
-        if number == 1 || number == all || page.lesson_state().is_advanced() || page.screen != Screen::Run {
+        if number == 1 || number == all || page.lesson_state().is_advanced() || page.drawn_screen() != Screen::Run {
             return;
         }
-        let mut app = App::with_lesson(page.lesson_state().clone(), page.look).expect("short runs");
+        let mut app = App::with_lesson(page.lesson_state().clone(), page.appearance()).expect("short runs");
         press(&mut app, EXPLORE);
         while app.lesson().is_none() {
-            assert_eq!(app.screen, Screen::Run, "page {number}");
+            assert_eq!(app.drawn_screen(), Screen::Run, "page {number}");
             press_unchecked(&mut app, "→");
         }
         assert_eq!(app.lesson_state().page_number_and_count().0, number);
@@ -189,7 +189,7 @@ fn a_clicker_leaves_every_screen_that_a_stray_key_opens() {
         for number in [5, lesson().lesson_state().page_number_and_count().1] {
             let mut app = on_page(number);
             // The summary has no one run to explain.
-            if stray == "w" && app.screen == Screen::Summary {
+            if stray == "w" && app.drawn_screen() == Screen::Summary {
                 continue;
             }
             let page = place(&app);

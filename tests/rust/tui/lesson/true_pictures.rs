@@ -118,7 +118,7 @@ fn long_wordings_beside_a_record_take_the_spare_rows() {
 #[test]
 fn no_frame_of_redelivery_speaks_of_one_charge_above_two() {
     let mut app = page_named("Redelivery");
-    app.medium = Medium::Page;
+    app.replace_medium(Medium::Page);
     let schedule = page_schedule(app.lesson_state(), &[app.trace()]);
 
     let frames = (0..20).map(|step| {

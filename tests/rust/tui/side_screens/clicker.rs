@@ -35,7 +35,7 @@ fn every_key_of_a_clicker_leads_back_from_compare_and_what_if_on_every_page() {
             // A slide has no run to compare, and only says so.
             if app.lesson().is_some() {
                 assert_eq!(opens, "c", "{page}");
-                app.told = None;
+                app.clear_message();
             }
 
             click_back(app, returns);
@@ -52,7 +52,7 @@ fn the_forward_key_plays_what_is_left_of_a_comparison_and_then_returns() {
     assert!(!screen(&app).contains("→ lesson"), "{}", screen(&app));
 
     press(&mut app, "PgDn");
-    assert_eq!((app.screen, secs(&app)), (Screen::Compare, 2));
+    assert_eq!((app.drawn_screen(), secs(&app)), (Screen::Compare, 2));
 
     press(&mut app, "End");
     assert!(screen(&app).contains("→ lesson"), "{}", screen(&app));
@@ -71,7 +71,7 @@ fn the_forward_key_leads_back_from_deeper_screens_without_showing_the_summary() 
         for _ in 0..50 {
             if app.lesson().is_none() {
                 press_unchecked(&mut app, "PgDn");
-                assert_ne!(app.screen, Screen::Summary, "{keys}");
+                assert_ne!(app.drawn_screen(), Screen::Summary, "{keys}");
             }
         }
 

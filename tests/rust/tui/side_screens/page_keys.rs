@@ -55,8 +55,8 @@ impl Start {
             for ((path, mut route), name) in staggered(candidates, step, round) {
                 let path = format!("{path} {name}");
                 let mut app = self.open(&path);
-                app.told = None;
-                route.push(format!("{:?} {:?}", app.screen, app.active_key_context()));
+                app.clear_message();
+                route.push(format!("{:?} {:?}", app.drawn_screen(), app.active_key_context()));
                 route.dedup();
                 if !is_on_talk(&app) && seen.insert((route.clone(), screen(&app))) {
                     paths.push(path.clone());
@@ -77,27 +77,28 @@ fn press_to_open(app: &mut App, name: &str) {
 }
 
 fn says(app: &App, words: &str) -> bool {
-    format!("{:?}", app.told).contains(words)
+    format!("{:?}", app.status_message()).contains(words)
 }
 
 fn is_on_talk(app: &App) -> bool {
     let has_list = app.active_key_context() == Context::PreparedAnswers;
-    app.lesson().is_some_and(|lesson| !lesson.is_advanced()) && app.overlay.is_none() && !has_list
+    app.lesson().is_some_and(|lesson| !lesson.is_advanced()) && app.overlay().is_none() && !has_list
 }
 
 /// A text field or a challenge. No quiz is within three keys of these pages.
 fn keeps_its_keys(app: &App) -> bool {
-    let is_in_challenge = app.screen == Screen::Edit && app.analysis.challenges.opened().is_some();
-    app.overlay.is_none() && (is_in_challenge || app.active_key_context() == Context::Typing)
+    let is_in_challenge = matches!(app.drawn_screen(), Screen::Game | Screen::Fix);
+    app.overlay().is_none() && (is_in_challenge || app.active_key_context() == Context::Typing)
 }
 
 /// Whether a key of the path has changed the run in the editor.
 fn has_edit(start: &Start, path: &str) -> bool {
     let mut app = start.open("");
     path.split_whitespace().any(|name| {
-        let run_before = (app.screen == Screen::Edit && !keeps_its_keys(&app)).then(|| app.trace().scenario().clone());
+        let run_before =
+            (app.drawn_screen() == Screen::Editor && !keeps_its_keys(&app)).then(|| app.trace().scenario().clone());
         press_to_open(&mut app, name);
-        app.screen == Screen::Edit && run_before.is_some_and(|before| before != *app.trace().scenario())
+        app.drawn_screen() == Screen::Editor && run_before.is_some_and(|before| before != *app.trace().scenario())
     })
 }
 
@@ -187,11 +188,11 @@ fn a_page_key_does_its_own_job_before_it_returns() {
     {
         let mut app = page_named("Naive retry");
         press(&mut app, opens);
-        let place = (app.screen, app.active_key_context());
+        let place = (app.drawn_screen(), app.active_key_context());
 
         press(&mut app, name);
 
-        assert_eq!((app.screen, app.active_key_context()), place, "{opens}, then {name}");
+        assert_eq!((app.drawn_screen(), app.active_key_context()), place, "{opens}, then {name}");
     }
 }
 

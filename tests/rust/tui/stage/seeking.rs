@@ -28,7 +28,7 @@ impl Window {
     }
 
     fn buffer(&self) -> Buffer {
-        drawn(self.size, |frame| self.runtime.draw(frame))
+        drawn(self.size, |frame| _ = self.runtime.draw(frame))
     }
 
     /// Clicks, and returns the time on the clock. A finished run has none, and ends with its last row.

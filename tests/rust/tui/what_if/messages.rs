@@ -25,7 +25,7 @@ fn options_that_change_the_outcome_come_first_and_their_absence_is_stated() {
         let messages = app.trace().messages().len();
         for _ in 0..messages {
             let own = app.trace().tally();
-            let options = app.analysis.what_if.as_ref().expect("it is open").alternatives.as_ref().expect("options");
+            let options = app.message_faults().expect("it is open").alternatives.as_ref().expect("options");
             let is_same: Vec<bool> = options
                 .iter()
                 .map(|option| {
@@ -56,12 +56,12 @@ fn an_option_can_be_opened_and_closed() {
     press(&mut app, "x Tab Tab");
     let asked = screen(&app);
     press(&mut app, "Enter");
-    assert_eq!((secs(&app), app.screen, app.trace().tally().charges), (0, Screen::Run, 3));
+    assert_eq!((secs(&app), app.drawn_screen(), app.trace().tally().charges), (0, Screen::Run, 3));
     // A nested What if does not replace the outer one.
     press(&mut app, "x Tab ↓ Enter Esc Esc Esc");
     assert_eq!((screen(&app), app.trace().tally().charges), (asked, 2));
     press(&mut app, "Esc");
-    assert_eq!((secs(&app), app.screen), (32, Screen::Run));
+    assert_eq!((secs(&app), app.drawn_screen()), (32, Screen::Run));
 }
 
 #[test]
@@ -76,7 +76,7 @@ fn the_original_and_the_changed_run_share_the_clock() {
     press(&mut app, "]");
     assert_eq!(secs(&app), 30);
     press(&mut app, "[ Esc");
-    assert_eq!((secs(&app), app.screen), (1, Screen::Run), "the run keeps its own clock");
+    assert_eq!((secs(&app), app.drawn_screen()), (1, Screen::Run), "the run keeps its own clock");
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn what_if_covers_lookups_and_leaves_the_clock_as_it_was() {
     assert!(text.contains("What if lookup 1") && text.contains("loses its response"), "{text}");
     for keys in ["Esc", "x x", "x Tab Enter Esc Esc", "x s s Esc"] {
         press(&mut app, keys);
-        assert_eq!((secs(&app), app.screen), (32, Screen::Run), "{keys}: as if it had not been asked");
+        assert_eq!((secs(&app), app.drawn_screen()), (32, Screen::Run), "{keys}: as if it had not been asked");
     }
 }
 
@@ -100,7 +100,7 @@ fn tab_reaches_every_message_at_any_time_and_then_returns_to_the_questions() {
         let mut reached = Vec::new();
         for _ in 0..4 {
             press(&mut app, key);
-            reached.push(app.analysis.what_if.as_ref().expect("a message").message);
+            reached.push(app.message_faults().expect("a message").message);
         }
         reached.sort_unstable();
         assert_eq!(reached, [0, 1, 2, 3], "{key} at {start} s");

@@ -79,7 +79,7 @@ fn every_pair_of_questions_gets_true_sentences() {
             press_unchecked(&mut app, &format!("x {}", "↓ ".repeat(second)));
             let reason = sentences(&app, "What if…");
             press_unchecked(&mut app, "Enter");
-            if app.screen == Screen::Run {
+            if app.drawn_screen() == Screen::Run {
                 assert_true_of(app.trace(), reason.split_once(". ").expect("a reason").1, &context);
                 press_unchecked(&mut app, "End");
                 assert_true_of(app.trace(), &sentences(&app, "╭"), &context);

@@ -84,7 +84,7 @@ fn each_question_opens_the_run_that_its_row_announces() {
                 assert!(announced.ends_with(&format!(" {shown}")), "{shown}\n{list}");
                 press(&mut app, "Enter");
                 assert_eq!(
-                    (app.screen, app.clock_time(), &*outcome(app.trace())),
+                    (app.drawn_screen(), app.clock_time(), &*outcome(app.trace())),
                     (Screen::Run, Time::ZERO, expected),
                     "{list}"
                 );
@@ -270,7 +270,7 @@ fn no_way_into_it_reveals_the_answer_to_an_open_question() {
     for keys in ["x", "m x", "m ↓ Enter x", "m ↓ Enter m x"] {
         let mut app = first_question();
         press_unchecked(&mut app, keys);
-        assert_ne!(app.screen, Screen::WhatIf, "{keys}");
+        assert_ne!(app.drawn_screen(), Screen::WhatIf, "{keys}");
         assert!(screen(&app).contains("would give the answer away"), "{keys}\n{}", screen(&app));
     }
 }
@@ -314,14 +314,14 @@ fn assert_every_question_works(scenario: &Scenario) {
         let shown = app.visible_runs().get(1).map(|run| run.spec().clone());
         press_unchecked(&mut app, "Enter");
         if let Some(shown) = shown {
-            assert_eq!((app.screen, app.trace().spec()), (Screen::Run, &shown), "question {number}");
+            assert_eq!((app.drawn_screen(), app.trace().spec()), (Screen::Run, &shown), "question {number}");
             assert_eq!(shown.check(), Ok(()), "question {number}");
         } else {
             // This dismisses the message that the question has no run.
             press(&mut app, "Esc");
         }
         press(&mut app, "Esc");
-        assert_eq!((app.screen, app.trace().scenario()), (Screen::Run, scenario), "question {number}");
+        assert_eq!((app.drawn_screen(), app.trace().scenario()), (Screen::Run, scenario), "question {number}");
     }
 }
 

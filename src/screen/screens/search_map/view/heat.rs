@@ -27,7 +27,7 @@ use retryscope_core::trace::{OutcomeKind, Trace};
 use crate::explain::wording;
 use crate::frame::chrome;
 use crate::frame::input::ViewInput;
-use crate::screens::search_map::state::Evidence;
+use crate::screens::search_map::state::SearchScreen;
 use crate::screens::search_map::state::heat::{HeatMap, current_cell};
 use crate::screens::search_map::state::heat_layout::MapAreas;
 use crate::theme::{Appearance, Glyph, StyleRole};
@@ -53,7 +53,7 @@ enum LegendPlace {
 
 /// Returns the area that is free for a run's preview. A map leaves none. But if all its runs end the same way, the map
 /// is *uniform*, and only a few lines of text replace it.
-pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &Evidence, input: &ViewInput<'_>) -> Rect {
+pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, state: &SearchScreen, input: &ViewInput<'_>) -> Rect {
     let appearance = input.appearance;
     let heat = &state.heat;
     let Some(map) = &heat.task.latest else { return Rect::ZERO };

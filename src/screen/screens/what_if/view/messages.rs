@@ -20,7 +20,7 @@ use super::draw_runs;
 use crate::explain::wording;
 use crate::frame::input::ViewInput;
 use crate::keys::Action;
-use crate::runs::message_faults::{WhatIf, changes_outcome};
+use crate::runs::message_faults::{MessageFaults, changes_outcome};
 use crate::stage::comparison;
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{LineBuilder, best_fit, capped_u16, join_values, skip_rows, write_all};
@@ -33,7 +33,7 @@ const LIST_COLUMNS_MAX: u16 = 34;
 const DIVIDER_COLUMNS: u16 = 1;
 const OUTCOME_INDENT: usize = 3;
 
-pub(super) fn draw(frame: &mut Frame<'_>, body: Rect, input: &ViewInput<'_>, what_if: &WhatIf) {
+pub(super) fn draw(frame: &mut Frame<'_>, body: Rect, input: &ViewInput<'_>, what_if: &MessageFaults) {
     let runs = &what_if.runs;
     let sentence = if !any_option_changes_outcome(input.trace(), what_if) && what_if.messages.len() > 1 {
         let key_or_button = input.control_name("Tab", "messages");
@@ -50,16 +50,16 @@ pub(super) fn draw(frame: &mut Frame<'_>, body: Rect, input: &ViewInput<'_>, wha
     draw_options(frame, list_area, input, what_if);
 }
 
-fn selected_message_name(trace: &Trace, what_if: &WhatIf) -> String {
+fn selected_message_name(trace: &Trace, what_if: &MessageFaults) -> String {
     what_if.selected_message().map(|message| wording::message_name(trace, message)).unwrap_or_default()
 }
 
-fn any_option_changes_outcome(trace: &Trace, what_if: &WhatIf) -> bool {
+fn any_option_changes_outcome(trace: &Trace, what_if: &MessageFaults) -> bool {
     what_if.alternatives.as_ref().is_ok_and(|options| options.iter().any(|option| changes_outcome(trace, option)))
 }
 
 /// Says what the selected option changes.
-fn headline(trace: &Trace, what_if: &WhatIf) -> String {
+fn headline(trace: &Trace, what_if: &MessageFaults) -> String {
     if let Err(error) = &what_if.alternatives {
         return error.to_string();
     }
@@ -100,7 +100,7 @@ fn joined_reports(tally: &Tally, trace: &Trace) -> String {
 }
 
 /// Draws each option with its outcome below it.
-fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, what_if: &WhatIf) {
+fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, what_if: &MessageFaults) {
     let Ok(options) = &what_if.alternatives else { return };
     let appearance = input.appearance;
     // The first column is for the selection's marker.
