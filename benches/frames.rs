@@ -13,18 +13,14 @@ use ratatui::layout::Size;
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope::trace::{Snapshot, Trace};
-use retryscope_screen::internal::app::draw;
-use retryscope_screen::internal::app::lesson::turn_page;
-use retryscope_screen::internal::app::player::show_position;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::keys::Action;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::page_schedule;
-use retryscope_screen::internal::perform;
-use retryscope_screen::internal::runs::pace::Pace;
-use retryscope_screen::internal::runs::schedule::{FRAME_INTERVAL, PlaybackRange, PlaybackSchedule};
-use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::widgets::picture::Canvas;
+use retryscope_screen::app::draw;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::keys::Action;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::runs::pace::Pace;
+use retryscope_screen::runs::schedule::{FRAME_INTERVAL, PlaybackRange, PlaybackSchedule};
+use retryscope_screen::theme::Appearance;
+use retryscope_screen::widgets::picture::Canvas;
 
 #[global_allocator]
 static ALLOCATIONS: divan::AllocProfiler = divan::AllocProfiler::system();
@@ -119,7 +115,7 @@ fn game_move(bencher: Bencher, (opening, key): (&str, &str)) {
 #[divan::bench(args = SIZES)]
 fn summary(bencher: Bencher, size: (u16, u16)) {
     let mut app = app();
-    perform(&mut app, Action::Summary);
+    app.perform(Action::Summary);
     draw(bencher, &app, size);
 }
 
@@ -129,7 +125,7 @@ fn play(bencher: Bencher, app: &mut App, schedule: &PlaybackSchedule) {
     let mut played = Duration::ZERO;
     bencher.bench_local(|| {
         played = if played + FRAME_INTERVAL < schedule.duration() { played + FRAME_INTERVAL } else { Duration::ZERO };
-        show_position(app, Some(schedule.position(played)));
+        app.show_position(Some(schedule.position(played)));
         canvas.update(|frame| draw::draw(frame, app))
     });
 }
@@ -137,7 +133,7 @@ fn play(bencher: Bencher, app: &mut App, schedule: &PlaybackSchedule) {
 fn first_page_with(is_wanted: impl Fn(&App) -> bool) -> App {
     let mut app = App::with_lesson(LessonState::built_in(), Appearance::default()).expect("short runs");
     while !is_wanted(&app) {
-        assert!(turn_page(&mut app), "the lesson has no such page");
+        assert!(app.turn_page(), "the lesson has no such page");
     }
     app
 }
@@ -155,7 +151,7 @@ fn playback_run(bencher: Bencher) {
 #[divan::bench(sample_count = 1_000)]
 fn playback_page(bencher: Bencher) {
     let mut app = first_page_with(|app| app.lesson_state().title().contains("Naive retry"));
-    let schedule = page_schedule(app.lesson_state(), &[app.trace()]);
+    let schedule = app.lesson_state().page_schedule(&[app.trace()]);
     play(bencher, &mut app, &schedule);
 }
 
@@ -164,7 +160,7 @@ fn playback_page(bencher: Bencher) {
 fn playback_summary(bencher: Bencher) {
     let mut app = first_page_with(|app| app.drawn_screen() == Screen::Summary);
     let runs: Vec<&Trace> = app.grid().cells().filter_map(|cell| app.grid().run(cell)).map(|run| &**run).collect();
-    let schedule = page_schedule(app.lesson_state(), &runs);
+    let schedule = app.lesson_state().page_schedule(&runs);
     play(bencher, &mut app, &schedule);
 }
 
@@ -173,8 +169,8 @@ fn playback_summary(bencher: Bencher) {
 fn explore<const TAB: usize>(bencher: Bencher, size: (u16, u16)) {
     let mut app = app();
     app.set_terminal_size(Size::new(size.0, size.1));
-    perform(&mut app, Action::SearchAndMap);
-    perform(&mut app, Action::Nth(TAB));
+    app.perform(Action::SearchAndMap);
+    app.perform(Action::Nth(TAB));
     app.finish_tasks();
     draw(bencher, &app, size);
 }

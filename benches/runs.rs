@@ -6,11 +6,11 @@ use divan::counter::ItemsCount;
 use retryscope::model::{Fault, Scenario, Strategy, Time};
 use retryscope::sim::{Simulator, simulate};
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::app::draw;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::widgets::picture::Canvas;
+use retryscope_screen::app::App;
+use retryscope_screen::app::draw;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::theme::Appearance;
+use retryscope_screen::widgets::picture::Canvas;
 
 #[global_allocator]
 static ALLOCATIONS: divan::AllocProfiler = divan::AllocProfiler::system();

@@ -8,7 +8,7 @@
 //! | `html` | [`page`] | a self-contained page that plays a run, all 16 runs or a lesson |
 //! | `svg` | [`svg`] | an image of a screen |
 //! | `cast` | [`cast`] | an asciinema v2 recording |
-//! | `txt`, `ansi` | [`Picture`](retryscope_screen::internal::widgets::picture::Picture) | a screen as plain or coloured text |
+//! | `txt`, `ansi` | [`Picture`](retryscope_screen::widgets::picture::Picture) | a screen as plain or coloured text |
 //! | `mermaid` | [`mermaid`] | a sequence diagram |
 //! | `perfetto` | [`perfetto`] | Chrome trace events |
 //! | `otlp` | [`otlp`] | OpenTelemetry spans in OTLP/JSON |

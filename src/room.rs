@@ -38,7 +38,7 @@ use handout::Handout;
 use parking_lot::Mutex;
 use quiz::QuizNumbering;
 use retryscope_io::http::listen;
-use retryscope_screen::internal::lesson::voting::{Ballot as PhoneControl, Question, Reveal, Slide};
+use retryscope_screen::lesson::voting::{Ballot as PhoneControl, Question, Reveal, Slide};
 use seats::SeatSite;
 use workshop::WorkshopState;
 

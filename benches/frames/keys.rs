@@ -5,9 +5,9 @@
 
 use std::time::{Duration, Instant};
 
-use retryscope_screen::internal::app::draw;
-use retryscope_screen::internal::frame::input::StatusMessage;
-use retryscope_screen::internal::widgets::picture::{Canvas, Picture};
+use retryscope_screen::app::draw;
+use retryscope_screen::frame::input::StatusMessage;
+use retryscope_screen::widgets::picture::{Canvas, Picture};
 
 use super::{press, timing_out};
 

@@ -8,7 +8,7 @@ use retryscope_core::model::json;
 use retryscope_core::model::text::cause;
 use retryscope_core::report::json::pretty;
 use retryscope_io::files;
-use retryscope_screen::internal::screens::challenges::state::Progress;
+use retryscope_screen::screens::challenges::state::Progress;
 
 use super::input;
 use super::output_file::write_atomically;

@@ -21,8 +21,8 @@ use retryscope_core::model::{Scenario, Text};
 use retryscope_core::report::fields;
 use retryscope_core::trace::Trace;
 use retryscope_io::text::{starts_as_utf16, to_utf8};
-use retryscope_screen::internal::app::lesson_file::ReloadedLesson;
-use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::app::lesson_file::ReloadedLesson;
+use retryscope_screen::lesson::state::LessonState;
 use strum::IntoStaticStr;
 
 pub(super) use self::detect::possible_kinds;

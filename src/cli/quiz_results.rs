@@ -11,12 +11,10 @@ use retryscope_core::model::{Text, json};
 use retryscope_core::report::json::pretty;
 use retryscope_io::files;
 use retryscope_platform::files::{create_private_dirs, state_dir};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::app::quizzes::unsaved_quizzes;
-use retryscope_screen::internal::lesson::quiz_score::{QuestionScore, question_scores};
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::lesson::workshop::{EarlierQuiz, WorkshopQuiz};
-use retryscope_screen::internal::{is_quiz_finished, quiz_results as answers_per_question};
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::quiz_score::{QuestionScore, question_scores};
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::lesson::workshop::{EarlierQuiz, WorkshopQuiz};
 use serde::{Deserialize, Serialize};
 
 use super::input;
@@ -51,9 +49,9 @@ impl QuizResults {
     fn of(quiz: &LessonState) -> Self {
         let topics = quiz.questions_with_polls().map(|(beat, _question, _poll)| beat.title.clone());
         let items = topics
-            .zip(answers_per_question(quiz))
+            .zip(quiz.answer_counts())
             .map(|(about, QuestionScore { right, of: answered })| QuestionResult { about, answered, right });
-        Self { title: quiz.lesson.title.clone(), unfinished: !is_quiz_finished(quiz), items: items.collect() }
+        Self { title: quiz.lesson.title.clone(), unfinished: !quiz.is_quiz_finished(), items: items.collect() }
     }
 
     /// The topics in alphabetical order. They identify the set of questions.
@@ -87,7 +85,7 @@ pub(super) fn save(app: &App) -> Result<String, String> {
 /// Writes each quiz that has unsaved answers to a new file. The message is empty if there is none.
 fn save_workshop(app: &App) -> Result<String, String> {
     let mut saved_paths = Vec::new();
-    for (which, quiz) in unsaved_quizzes(app) {
+    for (which, quiz) in app.unsaved_quizzes() {
         let stem = match which {
             WorkshopQuiz::Before => FIRST_QUIZ_STEM,
             WorkshopQuiz::After => "quiz-after",

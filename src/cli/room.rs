@@ -12,12 +12,9 @@ use std::path::Path;
 
 use clap::Args;
 use retryscope_core::model::text::cause;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::app::broadcast::set_earlier_quiz;
-use retryscope_screen::internal::app::quizzes::is_workshop_over;
-use retryscope_screen::internal::app::role::start_hosting;
-use retryscope_screen::internal::lesson::join_address::JoinAddress;
-use retryscope_screen::internal::lesson::voting::{Phones, phones_with_addresses};
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::join_address::JoinAddress;
+use retryscope_screen::lesson::voting::Phones;
 
 use super::output::warn;
 use super::quiz_results;
@@ -76,7 +73,7 @@ pub(super) fn open_resumable_workshop(
     connect_to_app(&room, app)?;
 
     // If nobody takes the first quiz in this session, the second is compared with these saved results.
-    set_earlier_quiz(app, quiz_results::recent_first_quiz());
+    app.set_earlier_quiz(quiz_results::recent_first_quiz());
     let autosave = Autosave::open(&room, app, StartOptions { lesson_file, is_short, bind: options.bind });
     room.serve(listener).map_err(|error| not_started(&error))?;
     Ok(autosave)
@@ -84,7 +81,7 @@ pub(super) fn open_resumable_workshop(
 
 /// Removes the workshop's state if the workshop is over. Otherwise it saves the state for the next start.
 pub(super) fn close_workshop(autosave: Autosave, app: &App) {
-    if is_workshop_over(app) && !autosave.has_workshop_continued() {
+    if app.is_workshop_over() && !autosave.has_workshop_continued() {
         if let Err(error) = autosave.end_workshop() {
             let reason = cause(&error);
             warn(&format!("the next start resumes this workshop, because its state cannot be removed: {reason}"));
@@ -120,7 +117,7 @@ fn not_started(error: &io::Error) -> String {
 pub(super) fn open_seats(options: &RoomOptions, app: &mut App) -> Result<(), String> {
     let room = listen(options, |address| SeatRoom::open(address, app.challenges()))?;
     let JoinAddress { url, who_can_join } = best_join_address(room.address(), WHO_CAN_PLAY);
-    start_hosting(app, room.audience(url, who_can_join));
+    app.start_hosting(room.audience(url, who_can_join));
     Ok(())
 }
 
@@ -139,7 +136,7 @@ fn phones_of(room: &Room) -> Phones {
     let bound = room.address();
     if bound.ip().is_unspecified() {
         // With `--bind 0.0.0.0`, the address to show can change during the talk, so the screen looks it up itself.
-        return phones_with_addresses(room.clone(), move || join_addresses(bound, WHO_CAN_VOTE));
+        return Phones::with_addresses(room.clone(), move || join_addresses(bound, WHO_CAN_VOTE));
     }
     let JoinAddress { url, who_can_join } = best_join_address(bound, WHO_CAN_VOTE);
     Phones::new(room.clone(), url, who_can_join)

@@ -4,14 +4,12 @@ use std::ffi::OsString;
 use std::io::{IsTerminal, stdin, stdout};
 
 use retryscope_platform::terminal::has_limited_font;
-use retryscope_screen::internal as screen;
-use retryscope_screen::internal::app::quizzes::result_of_interrupt_save;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::screens::challenges::state::Challenges;
-use retryscope_screen::internal::screens::reply::SaveRequest;
-use retryscope_screen::internal::terminal::runtime::Runtime;
-use retryscope_screen::internal::terminal::{self, Program, ThemeChoice};
-use retryscope_screen::internal::theme::{Appearance, Theme};
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::screens::challenges::state::Challenges;
+use retryscope_screen::screens::reply::SaveRequest;
+use retryscope_screen::terminal::runtime::Runtime;
+use retryscope_screen::terminal::{self, Program, ThemeChoice};
+use retryscope_screen::theme::{Appearance, Theme};
 
 use super::output::{Failure, print, warn};
 use super::progress::{ONE_THREAD_PER_CORE, start_thread_pool};
@@ -35,12 +33,12 @@ fn save(app: &App, request: SaveRequest) -> Result<String, String> {
         SaveRequest::Progress => challenge_progress::save(&app.challenges().progress).map(|()| String::new()),
         SaveRequest::Quiz => quiz_results::save(app),
         SaveRequest::Page => save_run_as_html(),
-        SaveRequest::Advice => match screen::advice_to_save(app) {
+        SaveRequest::Advice => match app.advice_to_save() {
             Some(advice) => quick_save::save_advice(&advice),
             None => Ok(String::new()),
         },
         // Only a game or the editor has a scenario to save. If neither is open, the run is saved instead.
-        SaveRequest::Scenario => match screen::scenario_to_save(app) {
+        SaveRequest::Scenario => match app.scenario_to_save() {
             Some(spec) => quick_save::save_scenario(&spec),
             None => save_run_as_html(),
         },
@@ -56,7 +54,7 @@ pub(super) fn run_tui(mut program: impl Program, options: &LookOptions) -> Resul
 pub(super) fn run_walkthrough(runtime: &mut Runtime, options: &LookOptions) -> Result<u8, Failure> {
     let status = prepare_and_run(options, |choice| runtime.run_walkthrough(choice))?;
     // Ctrl-C saves an open quiz and quits at once, so no screen has shown the result of that save.
-    let unreported_save = result_of_interrupt_save(screen::app_of(runtime));
+    let unreported_save = runtime.app_mut().result_of_interrupt_save();
     match unreported_save {
         Some(Ok(saved)) => print(&format!("{saved}\n"))?,
         Some(Err(problem)) => warn(problem),

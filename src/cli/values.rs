@@ -10,7 +10,7 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::by_name::Preset;
 use retryscope_core::model::{Contract, Fault, Scenario, Strategy};
 use retryscope_core::trace::Trace;
-use retryscope_screen::internal::theme::Theme;
+use retryscope_screen::theme::Theme;
 
 use super::input::{self, Kind};
 use super::presets::{distinct_presets, preset_or_all_parser, preset_parser, spec_from_presets};

@@ -1,8 +1,8 @@
 //! `--format cast`: an [asciicast v2](https://docs.asciinema.org/manual/asciicast/v2/) recording, with a header and one
 //! line per screen update.
 
-use retryscope_screen::internal::app::{App, draw};
-use retryscope_screen::internal::widgets::picture::Canvas;
+use retryscope_screen::app::{App, draw};
+use retryscope_screen::widgets::picture::Canvas;
 use serde_json::json;
 
 use super::playback::{Ticks, run_frames};

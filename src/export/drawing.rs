@@ -14,8 +14,8 @@ mod text;
 
 use figures::Figures;
 pub(super) use palette::{Palette, css_variables};
-use retryscope_screen::internal::theme::rgb::Rgb;
-use retryscope_screen::internal::widgets::picture::{Picture, is_struck_out};
+use retryscope_screen::theme::rgb::Rgb;
+use retryscope_screen::widgets::picture::Picture;
 pub(super) use text::Label;
 use text::TextStyle;
 
@@ -158,7 +158,7 @@ fn shapes(picture: &Picture, grid: GridSize, background: Rgb, corners: Corners) 
             if is_figure {
                 labels.end_label();
             } else if symbol != " " {
-                let style = TextStyle::new(style, is_struck_out(picture, column, row));
+                let style = TextStyle::new(style, picture.is_struck_out(column, row));
                 labels.add(symbol, left, top + grid.row_height / 2, width, style);
             }
             column += columns;

@@ -15,8 +15,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use retryscope_core::model::{Text, Time};
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::theme::{StyleRole, Theme};
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::theme::{StyleRole, Theme};
 use serde::Serialize;
 use serde_json::{Value, json};
 

@@ -10,12 +10,10 @@ use std::time::Duration;
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::app::draw::caption_text;
-use retryscope_screen::internal::app::player::show_position;
-use retryscope_screen::internal::runs::pace::Pace;
-use retryscope_screen::internal::runs::schedule::{PlaybackPosition, PlaybackRange, PlaybackSchedule, event_times};
-use retryscope_screen::internal::theme::StyleRole;
+use retryscope_screen::app::App;
+use retryscope_screen::runs::pace::Pace;
+use retryscope_screen::runs::schedule::{PlaybackPosition, PlaybackRange, PlaybackSchedule, event_times};
+use retryscope_screen::theme::StyleRole;
 
 use super::stops::{STOPS_MAX as REQUIRED_FRAMES_MAX, stops as event_and_tick_times, with_ticks};
 
@@ -53,19 +51,19 @@ impl Frame {
     /// Makes the app draw this frame. The last frame ends playback, and shows the finished run.
     pub(super) fn show(self, app: &mut App) {
         if self.is_last() {
-            show_position(app, None);
+            app.show_position(None);
             app.set_clock(self.position.clock_time);
         } else {
-            show_position(app, Some(self.position));
+            app.show_position(Some(self.position));
         }
     }
 }
 
 /// Moves the app's clock to `at`, and returns the caption of a run that is paused there.
 pub(super) fn caption_at(app: &mut App, at: Time) -> (StyleRole, String) {
-    show_position(app, None);
+    app.show_position(None);
     app.set_clock(at);
-    caption_text(app)
+    app.caption_text()
 }
 
 /// Which ticks of a wait get a frame.

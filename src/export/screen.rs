@@ -7,12 +7,11 @@ use std::fmt;
 
 use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
-use retryscope_screen::internal::app::{self, App, Overlay};
-use retryscope_screen::internal::keys::Action;
-use retryscope_screen::internal::keys::step::StepDirection;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::perform;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{self, App, Overlay};
+use retryscope_screen::keys::Action;
+use retryscope_screen::keys::step::StepDirection;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::theme::Appearance;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum Screen {
@@ -62,11 +61,11 @@ impl Screen {
         let end = app.trace().end();
         app.set_clock(at.unwrap_or(end));
         for action in self.actions() {
-            perform(&mut app, *action);
+            app.perform(*action);
         }
         // That screen opens on its list of questions, and the faults of one message are on its next tab.
         if app.drawn_screen() == app::Screen::WhatIf {
-            perform(&mut app, Action::Tab(StepDirection::Forward));
+            app.perform(Action::Tab(StepDirection::Forward));
         }
         app.finish_tasks();
         app

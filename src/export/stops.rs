@@ -58,7 +58,7 @@ fn ticks_between(from: Time, to: Time, limit: usize) -> Vec<Time> {
 mod tests {
     use retryscope_core::model::{Scenario, gallery};
     use retryscope_core::sim::simulate;
-    use retryscope_screen::internal::runs::clock::next_stop;
+    use retryscope_screen::runs::clock::next_stop;
 
     use super::*;
 

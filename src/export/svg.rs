@@ -4,8 +4,8 @@
 
 mod animation;
 
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::theme::Theme;
+use retryscope_screen::app::App;
+use retryscope_screen::theme::Theme;
 
 use super::drawing::{self, GridSize, Palette, Shape};
 use super::markup::{Element, element, escape};

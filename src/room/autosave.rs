@@ -25,11 +25,10 @@ use file::{Folder, SavedWorkshop, StateFile};
 use lesson::LessonOutline;
 use resume::FilesAtStart;
 use retryscope_core::model::text::cause;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::app::broadcast::set_join_notice;
-use retryscope_screen::internal::lesson::state::SavedQuestion;
-use retryscope_screen::internal::lesson::workshop::{Checkpoint, JoinNotice};
-use retryscope_screen::internal::screens::challenges::audience::Standing;
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::state::SavedQuestion;
+use retryscope_screen::lesson::workshop::{Checkpoint, JoinNotice};
+use retryscope_screen::screens::challenges::audience::Standing;
 use serde::{Deserialize, Serialize};
 
 use super::Room;
@@ -107,7 +106,7 @@ impl Autosave {
             Err(error) => {
                 let message = cannot_save_message(&error);
                 room.update_workshop(|workshop| workshop.save_error = Some(message.clone()));
-                set_join_notice(app, JoinNotice { has_resumed: false, sentences: vec![message] });
+                app.set_join_notice(JoinNotice { has_resumed: false, sentences: vec![message] });
                 None
             }
         }

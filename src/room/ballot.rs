@@ -6,8 +6,8 @@ use std::ops::Range;
 use std::time::Instant;
 
 use hyper::StatusCode;
-use retryscope_screen::internal::lesson::state::wording_hash;
-use retryscope_screen::internal::lesson::voting::Question;
+use retryscope_screen::lesson::state::wording_hash;
+use retryscope_screen::lesson::voting::Question;
 use serde::Deserialize;
 
 use super::gate::{DeviceId, Rate, TokenBucket};

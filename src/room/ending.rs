@@ -3,7 +3,7 @@
 //! A workshop normally ends with that quiz, and the next start is then a fresh one, for the next group. But the host may
 //! open the levels or the lesson afterwards. Once someone votes or solves a level there, a restart has to resume.
 
-use retryscope_screen::internal::lesson::workshop::QuizProgress;
+use retryscope_screen::lesson::workshop::QuizProgress;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

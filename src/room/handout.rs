@@ -10,8 +10,8 @@ use std::{io, thread};
 use hyper::body::Bytes;
 use hyper::{Response, StatusCode};
 use retryscope_io::http::{BufferedResponse, set_header};
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::lesson::voting::{Phones, announce_handout, handout_offered_flag};
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::lesson::voting::Phones;
 use serde::Serialize;
 
 use super::Room;
@@ -32,11 +32,11 @@ pub fn offer_lesson(room: &Room, phones: &mut Phones, lesson: &LessonState) -> i
 
     let export = Arc::new(OnceLock::new());
     room.state.lock().handout =
-        Handout { is_offered: handout_offered_flag(phones), is_withheld: false, export: Arc::clone(&export) };
+        Handout { is_offered: phones.handout_offered_flag(), is_withheld: false, export: Arc::clone(&export) };
 
     let lesson = lesson.clone();
     // The screen now says that the handout is being prepared. It keeps saying so until the returned cell is set.
-    let export_succeeded = announce_handout(phones);
+    let export_succeeded = phones.announce_handout();
     let run_export = move || {
         let ascii = false;
         // Store the file first, so that the projector never announces it before the phones can get it.

@@ -1,14 +1,13 @@
 //! Numbers the questions of a quiz. They look alike, so a phone shows "Question 3 of 6" to tell them apart.
 
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::lesson::voting::quiz_rounds;
+use retryscope_screen::lesson::state::LessonState;
 use serde::Serialize;
 
 use super::Room;
 
 /// Makes `room` number the questions of `lesson`, if that is a quiz.
 pub fn number_questions(room: &Room, lesson: &LessonState) {
-    room.state.lock().quiz_numbering = QuizNumbering { rounds: quiz_rounds(lesson) };
+    room.state.lock().quiz_numbering = QuizNumbering { rounds: lesson.quiz_rounds() };
 }
 
 /// Finds the number of a question from the ID of a voting round. It is empty unless a quiz is open.

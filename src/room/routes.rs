@@ -18,7 +18,7 @@ use hyper::header::HeaderMap;
 use hyper::{Method, Request, StatusCode};
 use parking_lot::Mutex;
 use retryscope_io::http::{self, BufferedResponse, read_body};
-use retryscope_screen::internal::lesson::voting::{Question, Reveal, Slide};
+use retryscope_screen::lesson::voting::{Question, Reveal, Slide};
 use serde_json::{Value, json};
 
 use super::RoomState;

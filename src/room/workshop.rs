@@ -12,13 +12,12 @@ use std::{io, thread};
 
 use hyper::body::Bytes;
 use retryscope_core::model::text::cause;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::app::broadcast::host_workshop;
-use retryscope_screen::internal::app::workshop::WorkshopServer;
-use retryscope_screen::internal::lesson::voting::Phones;
-use retryscope_screen::internal::lesson::workshop::{Broadcast, Checkpoint, CorrectAnswer, StillId};
-use retryscope_screen::internal::screens::challenges::audience::Audience;
-use retryscope_screen::internal::screens::challenges::state::Challenges;
+use retryscope_screen::app::App;
+use retryscope_screen::app::workshop::WorkshopServer;
+use retryscope_screen::lesson::voting::Phones;
+use retryscope_screen::lesson::workshop::{Broadcast, Checkpoint, CorrectAnswer, StillId};
+use retryscope_screen::screens::challenges::audience::Audience;
+use retryscope_screen::screens::challenges::state::Challenges;
 use serde::Serialize;
 
 use super::Room;
@@ -40,7 +39,7 @@ pub fn open_workshop(room: &Room, phones: Phones, app: &mut App) -> io::Result<(
     thread::Builder::new().name("stills".to_owned()).spawn(move || page::stills(&lesson, store_still))?;
 
     app.open_room(phones);
-    host_workshop(app, handle);
+    app.host_workshop(handle);
     Ok(())
 }
 

@@ -87,7 +87,6 @@ const SCREEN: Layers = Layers {
         &["screens"],
         &["app"],
         &["terminal"],
-        &["internal"],
     ],
 };
 

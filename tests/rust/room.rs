@@ -19,15 +19,14 @@ use std::{fmt, thread};
 
 use clap::ValueEnum as _;
 use retryscope::room::Room;
-use retryscope_screen::internal::app::{App, Overlay};
-use retryscope_screen::internal::keys::Action;
-use retryscope_screen::internal::keys::ControlFlow;
-use retryscope_screen::internal::lesson::join_address::JoinAddress;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::lesson::voting::phones_with_addresses;
-use retryscope_screen::internal::lesson::voting::{Ballot, Phones, Question};
-use retryscope_screen::internal::theme::{Appearance, Theme};
-use retryscope_screen::internal::widgets::picture::Picture;
+use retryscope_screen::app::{App, Overlay};
+use retryscope_screen::keys::Action;
+use retryscope_screen::keys::ControlFlow;
+use retryscope_screen::lesson::join_address::JoinAddress;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::lesson::voting::{Ballot, Phones, Question};
+use retryscope_screen::theme::{Appearance, Theme};
+use retryscope_screen::widgets::picture::Picture;
 
 use crate::support::main_lesson;
 use crate::tui::paint::act;
@@ -462,7 +461,7 @@ fn the_join_key_looks_for_the_address_again_and_offers_the_others() {
     let found = Rc::clone(&hosts);
     let address = |host: &&str| JoinAddress { url: format!("http://{host}:4243"), who_can_join: "" };
     let mut app = App::with_lesson(LessonState::built_in(), Appearance::default()).expect("short runs");
-    app.open_room(phones_with_addresses(room(), move || found.borrow().iter().map(address).collect()));
+    app.open_room(Phones::with_addresses(room(), move || found.borrow().iter().map(address).collect()));
     assert!(screen(&app, 120, 40).contains("If phones cannot connect, k tries http://10.8.0.6:4243"));
 
     let mut shown_after = |keys: &str| {

@@ -11,7 +11,7 @@
 use std::fmt::Write as _;
 
 use retryscope_core::model::text::width;
-use retryscope_screen::internal::lesson::quiz_score::{QuestionScore, compared_totals, percent, total_share};
+use retryscope_screen::lesson::quiz_score::{QuestionScore, compared_totals, percent, total_share};
 
 use crate::cli::quiz_results::QuizResults;
 

@@ -8,7 +8,7 @@
 
 use std::collections::BTreeMap;
 
-use retryscope_screen::internal::theme::rgb::Rgb;
+use retryscope_screen::theme::rgb::Rgb;
 
 use super::piece::{CENTRE, DOWN, Direction, LEFT, Piece, RIGHT, UP};
 use super::{CELL_WIDTH, Corners, Pen, Shape};

@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use retryscope_screen::internal::widgets::picture::Picture;
+use retryscope_screen::widgets::picture::Picture;
 use serde::Serialize;
 
 use super::{Corners, GridSize, Shape, shapes};

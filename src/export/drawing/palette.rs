@@ -13,10 +13,10 @@
 
 use std::fmt::Write as _;
 
-use retryscope_screen::internal::app::{self, App};
-use retryscope_screen::internal::theme::rgb::{Rgb, rgb};
-use retryscope_screen::internal::theme::{Appearance, StyleRole, Theme};
-use retryscope_screen::internal::widgets::picture::Picture;
+use retryscope_screen::app::{self, App};
+use retryscope_screen::theme::rgb::{Rgb, rgb};
+use retryscope_screen::theme::{Appearance, StyleRole, Theme};
+use retryscope_screen::widgets::picture::Picture;
 
 use super::{Corners, GridSize, Shape, shapes};
 use crate::export::film::THEMES;

@@ -3,7 +3,7 @@
 //! `x` and `y` are the top left corner, and `y` grows downwards. Lengths are in the units of the SVG's `viewBox`.
 //! A *pen* is the style in which a piece is painted, such as a dashed line or an opaque fill.
 
-use retryscope_screen::internal::theme::rgb::Rgb;
+use retryscope_screen::theme::rgb::Rgb;
 
 use super::Pen;
 

@@ -3,8 +3,8 @@
 //! For example, `✓ 1 charge   late` gives three labels. `✓` is separate because it is a symbol, and `late` because more
 //! than one space precedes it.
 
-use retryscope_screen::internal::theme::rgb::Rgb;
-use retryscope_screen::internal::widgets::picture::ResolvedStyle;
+use retryscope_screen::theme::rgb::Rgb;
+use retryscope_screen::widgets::picture::ResolvedStyle;
 
 use super::CELL_WIDTH;
 

@@ -1,6 +1,6 @@
 //! The links above every page of a lesson's advanced chapters: one back to the main lesson, and one to each chapter.
 
-use retryscope_screen::internal::app::App;
+use retryscope_screen::app::App;
 
 use super::lesson::{is_summary, section_id};
 use crate::export::markup::{Element, element};

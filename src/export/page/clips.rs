@@ -3,11 +3,10 @@
 use retryscope_core::internal::lesson::hides_picture;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::Staging;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::explain::code::CodeView;
-use retryscope_screen::internal::lesson::state::PageKind;
-use retryscope_screen::internal::runs::schedule::PlaybackRange;
-use retryscope_screen::internal::{caption_after_stop, page_schedule};
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::explain::code::CodeView;
+use retryscope_screen::lesson::state::PageKind;
+use retryscope_screen::runs::schedule::PlaybackRange;
 
 use crate::export::film::{Film, Step};
 use crate::export::playback::{Frame, frames_before_page, page_frames};
@@ -38,7 +37,7 @@ impl Clips {
         // The code is exported as HTML, so the picture must not contain it.
         app.hide_code();
         let runs = app.visible_runs();
-        let schedule = page_schedule(app.lesson_state(), &runs);
+        let schedule = app.lesson_state().page_schedule(&runs);
         let has_picture = !hides_picture(app.lesson_state().staging());
         let mut frames = if has_picture { frames_before_page(&runs, schedule.range()) } else { Vec::new() };
         frames.extend(page_frames(&runs, &schedule));
@@ -72,7 +71,7 @@ impl Clips {
 /// anything that would reveal what the page hides.
 pub(super) fn capture_step(app: &mut App, film: &mut Film, frame: Frame) -> Step {
     let mut step = film.capture(app, frame);
-    step.caption_after_stop = caption_after_stop(app);
+    step.caption_after_stop = app.caption_after_stop();
     step.line = discussed_code(app).and_then(|code| code.lines.iter().position(|line| line.is_current));
 
     let lesson = app.lesson_state();

@@ -10,9 +10,9 @@ use retryscope_core::internal::lesson::{
 };
 use retryscope_core::lesson::{Roles, Slide};
 use retryscope_core::model::Text;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::explain::code::{Change, CodeLine, CodeView};
-use retryscope_screen::internal::lesson::state::PageKind;
+use retryscope_screen::app::App;
+use retryscope_screen::explain::code::{Change, CodeLine, CodeView};
+use retryscope_screen::lesson::state::PageKind;
 
 use super::clips::discussed_code;
 use super::link;

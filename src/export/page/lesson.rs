@@ -17,12 +17,10 @@ use retryscope_core::internal::lesson::{bars, headline_while_playing, stop_of};
 use retryscope_core::internal::recipe;
 use retryscope_core::lesson::{Choice, Lesson, ResolvedQuestion, Slide};
 use retryscope_core::model::Text;
-use retryscope_screen::internal::app::lesson::turn_page;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::frame::input::Medium;
-use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
-use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::{advanced_heading, offers_next_steps, summary_sentences, tried_fixes, turn_chapter};
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::frame::input::Medium;
+use retryscope_screen::lesson::state::{LessonState, PageKind};
+use retryscope_screen::theme::Appearance;
 
 use super::appendix::Appendix;
 use super::clips::Clips;
@@ -79,7 +77,7 @@ pub(crate) fn lesson_with_progress(
         description: about,
         keyboard_help: &[KEYS],
         sections,
-        aside: appendix.into_navigation(advanced_heading(state)),
+        aside: appendix.into_navigation(state.advanced_heading()),
         transcript: None,
     };
     Ok(document.html(&recording.film))
@@ -103,14 +101,14 @@ pub(super) fn visit_pages(state: &LessonState, ascii: bool, mut visit: impl FnMu
     app.replace_medium(Medium::Page);
     let mut visit_until_end = |app: &mut App| {
         visit(app);
-        while !app.lesson_state().is_at_end() && turn_page(app) {
+        while !app.lesson_state().is_at_end() && app.turn_page() {
             visit(app);
         }
     };
 
     visit_until_end(&mut app);
     // Only "next chapter" leads from the last page of the main lesson to the advanced chapters.
-    turn_chapter(&mut app);
+    app.turn_chapter();
     if app.lesson_state().is_advanced() {
         visit_until_end(&mut app);
     }
@@ -181,7 +179,7 @@ fn question_options(state: &LessonState) -> Option<Element> {
 
 /// The sentences that a summary derives from its runs, such as `All 16 runs report "completed"`.
 pub(super) fn summary_facts(app: &App) -> impl Iterator<Item = Element> {
-    let facts = if is_summary(app) { summary_sentences(app) } else { Vec::new() };
+    let facts = if is_summary(app) { app.summary_sentences() } else { Vec::new() };
     facts.into_iter().map(|sentence| element("p").text(sentence))
 }
 
@@ -218,7 +216,7 @@ fn cues(app: &App) -> Option<Element> {
 pub(super) fn text(app: &App) -> Element {
     let state = app.lesson_state();
     // The line above the headline may also list the fixes that the lesson has tried so far.
-    let fixes = tried_fixes(app).map(|fixes| element("span").class("trail").text(fixes));
+    let fixes = app.tried_fixes().map(|fixes| element("span").class("trail").text(fixes));
     let chapter = element("p").class("place").text(chapter_label(state)).children(fixes);
     let text = element("div").class("text").child(chapter);
     let headline = headline(app).map(|words| element("h2").prose(words));
@@ -255,7 +253,7 @@ fn headline(app: &App) -> Option<&Text> {
 
 /// The chapter's title. A question has its number instead, because a title can give the answer away.
 pub(super) fn chapter_label(state: &LessonState) -> String {
-    let part = if state.is_advanced() { format!("{}: ", advanced_heading(state)) } else { String::new() };
+    let part = if state.is_advanced() { format!("{}: ", state.advanced_heading()) } else { String::new() };
     if state.page().kind == PageKind::Question {
         let earlier = state.lesson.beats[..state.page().beat].iter().filter(|beat| beat.question.is_some());
         format!("{part}Question {}", earlier.count() + 1)
@@ -266,7 +264,7 @@ pub(super) fn chapter_label(state: &LessonState) -> String {
 
 /// The recipe and the next step, on the last summary.
 pub(super) fn next_steps(state: &LessonState) -> Vec<Element> {
-    if !offers_next_steps(state) {
+    if !state.is_on_selectable_summary() {
         return Vec::new();
     }
     vec![
@@ -292,7 +290,7 @@ fn advanced_link(state: &LessonState) -> Option<Element> {
     if state.is_advanced() || !next_chapter.is_advanced() {
         return None;
     }
-    Some(element("a").attribute("href", "#advanced-1").text(advanced_heading(state)))
+    Some(element("a").attribute("href", "#advanced-1").text(state.advanced_heading()))
 }
 
 /// The options as buttons. Nothing in their markup reveals the right one.

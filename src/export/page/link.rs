@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use qrcode::{Color, EcLevel, QrCode};
-use retryscope_screen::internal::is_web_address;
+use retryscope_screen::lesson::slide::text::is_web_address;
 
 use crate::export::markup::{Element, element};
 

@@ -10,7 +10,7 @@ use retryscope_core::internal::caveat;
 use retryscope_core::internal::fault::summary_descriptions;
 use retryscope_core::internal::names;
 use retryscope_core::trace::{OutcomeKind, Report};
-use retryscope_screen::internal::runs::grid::{Cell, Grid};
+use retryscope_screen::runs::grid::{Cell, Grid};
 
 use crate::export::film::CellProgress;
 use crate::export::markup::{Element, element};

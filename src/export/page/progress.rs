@@ -4,9 +4,9 @@
 
 use retryscope_core::internal::names;
 use retryscope_core::trace::{Report, Snapshot, Trace};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::runs::grid::Cell;
-use retryscope_screen::internal::{page_schedule, requests_in_flight};
+use retryscope_screen::app::App;
+use retryscope_screen::runs::grid::Cell;
+use retryscope_screen::stage::pending::requests_in_flight;
 
 use crate::export::film::{CellProgress, Step};
 use crate::export::playback::page_frames;
@@ -20,7 +20,7 @@ pub(super) fn steps(app: &App) -> Vec<Step> {
     let runs: Vec<&Trace> = cell_runs.iter().copied().flatten().collect();
 
     let mut steps = Vec::new();
-    for frame in page_frames(&runs, &page_schedule(app.lesson_state(), &runs)) {
+    for frame in page_frames(&runs, &app.lesson_state().page_schedule(&runs)) {
         let states: Vec<Option<RunState<'_>>> = cell_runs
             .iter()
             .map(|run| run.map(|run| RunState { run, snapshot: Snapshot::at(run, frame.position.clock_time) }))

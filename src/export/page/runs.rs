@@ -7,11 +7,11 @@ use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
 use retryscope_core::report;
 use retryscope_core::trace::{OutcomeKind, Trace};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::frame::input::Medium;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::runs::grid::Grid;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::frame::input::Medium;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::runs::grid::Grid;
+use retryscope_screen::theme::Appearance;
 
 use super::outcomes::{self, ShowReports};
 use super::{HtmlDocument, KeyboardHelp};

@@ -12,7 +12,7 @@ use retryscope_core::lesson::{Chat, Pane};
 use retryscope_core::model::Text;
 use retryscope_core::model::text::fit;
 use retryscope_core::trace::Snapshot;
-use retryscope_screen::internal::app::App;
+use retryscope_screen::app::App;
 
 use crate::export::markup::{Element, element};
 

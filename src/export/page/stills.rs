@@ -7,11 +7,9 @@
 //! question and the options of a vote, which the phone shows as a ballot.
 
 use retryscope_core::internal::lesson::{hides_picture, stop_of};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::app::broadcast::current_still_id;
-use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
-use retryscope_screen::internal::lesson::workshop::{PageMoment, StillId};
-use retryscope_screen::internal::page_schedule;
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::state::{LessonState, PageKind};
+use retryscope_screen::lesson::workshop::{PageMoment, StillId};
 use serde_json::json;
 
 use super::{clips, figure, lesson, outcomes, progress, speech, summary};
@@ -23,7 +21,7 @@ use crate::export::playback::page_frames;
 pub(crate) fn stills(state: &LessonState, mut keep: impl FnMut(StillId, String)) -> Result<(), String> {
     let ascii = false;
     lesson::visit_pages(state, ascii, |app| {
-        let page = current_still_id(app).page;
+        let page = app.current_still_id().page;
         for moment in moments(app) {
             let id = StillId { page, moment };
             // This call moves the app's clock. The HTML section below only reads the app.
@@ -68,7 +66,7 @@ fn seek_and_capture_stage(app: &mut App, moment: PageMoment) -> Option<Film> {
     }
     app.hide_code();
     let runs = app.visible_runs();
-    let frames = page_frames(&runs, &page_schedule(app.lesson_state(), &runs));
+    let frames = page_frames(&runs, &app.lesson_state().page_schedule(&runs));
     let frame = match moment {
         PageMoment::Start => frames.first(),
         PageMoment::Stop => frames.iter().find(|frame| frame.waits_for_speaker),

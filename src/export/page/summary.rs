@@ -5,9 +5,8 @@
 
 use retryscope_core::internal::names;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::runs::grid::{Cell, Grid};
-use retryscope_screen::internal::should_state_common_report;
+use retryscope_screen::app::App;
+use retryscope_screen::runs::grid::{Cell, Grid};
 
 use super::outcomes::{self, ShowReports};
 use super::runs;
@@ -69,7 +68,7 @@ impl Summaries {
 /// The table of the open page. `link` gives the section that a cell leads to.
 pub(super) fn table(app: &App, link: impl Fn(Cell) -> Option<String>) -> Element {
     // If the page already says `All 16 runs report "completed"`, a small window need not repeat that in each cell.
-    let show_reports = if should_state_common_report(app) { ShowReports::InLargeWindows } else { ShowReports::Always };
+    let show_reports = if app.should_state_common_report() { ShowReports::InLargeWindows } else { ShowReports::Always };
     outcomes::table(app.grid(), show_reports, |cell| is_highlighted(app, cell), link)
 }
 

@@ -17,11 +17,11 @@ use std::fmt::Write as _;
 
 use retryscope_core::model::Time;
 use retryscope_core::model::text::{fit, wrap};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::frame::input::Medium;
-use retryscope_screen::internal::frame::window::SIZE_MIN;
-use retryscope_screen::internal::theme::rgb::Rgb;
-use retryscope_screen::internal::theme::{StyleRole, Theme};
+use retryscope_screen::app::App;
+use retryscope_screen::frame::input::Medium;
+use retryscope_screen::frame::window::SIZE_MIN;
+use retryscope_screen::theme::rgb::Rgb;
+use retryscope_screen::theme::{StyleRole, Theme};
 
 use super::{Image, ROW_HEIGHT, elements};
 use crate::export::drawing::{CELL_WIDTH, GridSize, Palette, Shape};

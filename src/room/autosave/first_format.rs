@@ -4,7 +4,7 @@
 //! may now belong to beat 3. To move them, `resume` needs the old index of every question. Later versions save those
 //! indices, but for version 0.1.5 they have to be reconstructed.
 
-use retryscope_screen::internal::lesson::state::{LessonState, QuestionBeats};
+use retryscope_screen::lesson::state::{LessonState, QuestionBeats};
 
 use super::Snapshot;
 

@@ -7,9 +7,7 @@ use std::path::Path;
 
 use retryscope_core::internal::joiner::escape_joiners;
 use retryscope_core::model::key::fingerprint;
-use retryscope_screen::internal::lesson::state::{
-    LessonEdit, LessonState, QuestionBeats, QuestionIdentity, question_wordings,
-};
+use retryscope_screen::lesson::state::{LessonEdit, LessonState, QuestionBeats, QuestionIdentity};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
@@ -62,7 +60,7 @@ pub(super) enum LessonMatch {
 impl LessonOutline {
     /// `file` is `None` for the built-in lesson.
     pub(super) fn of(lesson: &LessonState, file: Option<&Path>, is_short: bool) -> Self {
-        let digest = Sha256::digest(json!([is_short, question_wordings(lesson)]).to_string());
+        let digest = Sha256::digest(json!([is_short, lesson.question_wordings()]).to_string());
         let hash = u64::from_be_bytes(digest[..8].try_into().expect("the slice has 8 bytes"));
 
         Self {

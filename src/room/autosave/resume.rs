@@ -19,11 +19,9 @@ use std::time::{Duration, Instant};
 
 use retryscope_core::model::number::counted;
 use retryscope_core::model::text::cause;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::app::broadcast::set_join_notice;
-use retryscope_screen::internal::app::checkpoint::{resume_workshop, workshop_position};
-use retryscope_screen::internal::lesson::state::{LessonEdit, LessonState, SavedQuestion};
-use retryscope_screen::internal::lesson::workshop::JoinNotice;
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::state::{LessonEdit, LessonState, SavedQuestion};
+use retryscope_screen::lesson::workshop::JoinNotice;
 
 use super::file::{Folder, ResumeError, SavedWorkshop, StateFile};
 use super::first_format;
@@ -124,7 +122,7 @@ pub(super) fn resume_best(
     notice.sentences.sort_unstable();
     notice.sentences.dedup();
     notice.sentences.splice(..0, outcome);
-    set_join_notice(app, notice);
+    app.set_join_notice(notice);
     files
 }
 
@@ -234,7 +232,7 @@ fn restore(candidate: &Candidate<'_>, room: &Room, app: &mut App) -> Result<(), 
 
     // Restore the votes first, because `resume_workshop` reopens the quizzes, which count their votes.
     room.state.lock().ballot.restore_votes(&votes, &snapshot.sequences, Instant::now());
-    if !resume_workshop(app, &host_position) {
+    if !app.resume_workshop(&host_position) {
         room.state.lock().restart_talk_and_forget_devices();
         return Err(LessonMismatch);
     }
@@ -280,7 +278,7 @@ fn resumed_notice(saved: &SavedWorkshop, app: &App, bind: Option<IpAddr>) -> Str
     format!(
         "A workshop from {} ago has resumed. It was at {}, and {} had joined.{remark}",
         approximate_duration(saved.age()),
-        workshop_position(app),
+        app.workshop_position(),
         saved.state.joined_count(),
     )
 }

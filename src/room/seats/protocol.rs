@@ -15,10 +15,10 @@ use std::time::Duration;
 
 use hyper::StatusCode;
 use ratatui::layout::Rect;
-use retryscope_screen::internal::app::seat::{Seat, SeatButton, SeatFrame, SeatInput};
-use retryscope_screen::internal::frame::annotations::Announcement;
-use retryscope_screen::internal::frame::window::SIZE_MIN;
-use retryscope_screen::internal::widgets::picture::Picture;
+use retryscope_screen::app::seat::{Seat, SeatButton, SeatFrame, SeatInput};
+use retryscope_screen::frame::annotations::Announcement;
+use retryscope_screen::frame::window::SIZE_MIN;
+use retryscope_screen::widgets::picture::Picture;
 use serde::{Deserialize, Serialize};
 
 use crate::export::live::{Drawing, PictureEncoder};

@@ -11,7 +11,7 @@ use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
-use retryscope_screen::internal::screens::challenges::audience::Standing;
+use retryscope_screen::screens::challenges::audience::Standing;
 
 use super::protocol::Purpose;
 use crate::room::gate::{AddressLimiter, DeviceId, Rate, TokenBucket};

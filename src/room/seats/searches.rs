@@ -13,8 +13,8 @@ use std::{fmt, io};
 
 use parking_lot::{Condvar, Mutex};
 use retryscope_platform::process::lower_thread_priority;
-use retryscope_screen::internal::runs::task::{Job, Spawner};
-use retryscope_screen::internal::terminal::panics::contain_panic;
+use retryscope_screen::runs::task::{Job, Spawner};
+use retryscope_screen::terminal::panics::contain_panic;
 
 use super::spawn_isolated;
 
@@ -157,11 +157,11 @@ impl Searches {
 
 #[cfg(test)]
 mod tests {
-    use retryscope_screen::internal::app::seat::{Seat, SeatInput, SeatTemplate};
-    use retryscope_screen::internal::screens::challenges::state::Challenges;
-    use retryscope_screen::internal::theme::Theme;
+    use retryscope_screen::app::seat::{Seat, SeatInput, SeatTemplate};
+    use retryscope_screen::screens::challenges::state::Challenges;
+    use retryscope_screen::theme::Theme;
 
-    use retryscope_screen::internal::screens::challenges::audience::Standing;
+    use retryscope_screen::screens::challenges::audience::Standing;
 
     use super::*;
 

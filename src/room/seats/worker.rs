@@ -11,10 +11,10 @@ use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
 use parking_lot::Mutex;
-use retryscope_screen::internal::app::seat::{Seat, SeatTemplate};
-use retryscope_screen::internal::screens::challenges::audience::Standing;
-use retryscope_screen::internal::terminal::panics::contain_panic;
-use retryscope_screen::internal::theme::Theme;
+use retryscope_screen::app::seat::{Seat, SeatTemplate};
+use retryscope_screen::screens::challenges::audience::Standing;
+use retryscope_screen::terminal::panics::contain_panic;
+use retryscope_screen::theme::Theme;
 use tokio::sync::oneshot;
 
 use super::protocol::{Reply, Screen, Turn};
@@ -224,7 +224,7 @@ impl SeatSession {
 mod tests {
     use std::net::Ipv4Addr;
 
-    use retryscope_screen::internal::screens::challenges::state::Challenges;
+    use retryscope_screen::screens::challenges::state::Challenges;
 
     use super::*;
 

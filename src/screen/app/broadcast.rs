@@ -1,30 +1,8 @@
 //! Starts a `Workshop`, and tells it what the projector shows, so that the phones can follow.
 
 use super::App;
-use super::role::start_hosting;
 use super::workshop::{Workshop, WorkshopServer};
 use crate::lesson::workshop::{Activity, EarlierQuiz, JoinNotice, PageMoment, Part, StillId};
-
-/// Adds the quizzes and the levels to a lesson that phones can already join.
-pub fn host_workshop(app: &mut App, server: impl WorkshopServer + 'static) {
-    app.workshop = Some(Box::new(Workshop::new(Box::new(server))));
-    app.sync_phones();
-}
-
-/// Gives the workshop the results of a first quiz that an earlier session has saved.
-pub fn set_earlier_quiz(app: &mut App, quiz: Option<EarlierQuiz>) {
-    if let Some(workshop) = &mut app.workshop {
-        workshop.saved_first_quiz = quiz;
-    }
-}
-
-/// Makes the join screen show a message until that screen is first closed.
-pub fn set_join_notice(app: &mut App, notice: JoinNotice) {
-    if let Some(workshop) = &mut app.workshop {
-        workshop.join_notice = notice;
-    }
-    app.sync_phones();
-}
 
 impl App {
     /// Sends any changes to the server, and shows any problem that it reports.
@@ -69,7 +47,7 @@ impl App {
         } else {
             Activity::on_page(&self.lesson_or_quiz, self.phones())
         };
-        let visible_page = (self.is_on_lesson_page() && !self.has_popup()).then(|| current_still_id(self));
+        let visible_page = (self.is_on_lesson_page() && !self.has_popup()).then(|| self.current_still_id());
         let needs_seats = activity == Activity::Levels && !self.role.is_host();
         let Some(workshop) = &mut self.workshop else { return };
         let Some(broadcast) = workshop.changed_broadcast(&self.lesson_or_quiz, activity, visible_page) else { return };
@@ -79,7 +57,7 @@ impl App {
         let new_seats = needs_seats.then(|| workshop.open_seats(&self.challenges));
         workshop.publish(broadcast);
         match new_seats {
-            Some(Ok(audience)) => start_hosting(self, audience),
+            Some(Ok(audience)) => self.start_hosting(audience),
             Some(Err(problem)) => self.show_problem(problem),
             None => {}
         }
@@ -92,18 +70,39 @@ impl App {
             None => Part::Lesson,
         }
     }
-}
 
-/// Identifies the still picture that matches the projector. A page has up to three: the start of its run, the
-/// planned stop at which it waits for the speaker, and the end.
-pub fn current_still_id(app: &App) -> StillId {
-    let has_finished = !app.is_page_unfinished();
-    let moment = if has_finished {
-        PageMoment::End
-    } else if app.has_reached_planned_stop() {
-        PageMoment::Stop
-    } else {
-        PageMoment::Start
-    };
-    StillId { page: app.lesson_or_quiz.page_index(), moment }
+    /// Adds the quizzes and the levels to a lesson that phones can already join.
+    pub fn host_workshop(&mut self, server: impl WorkshopServer + 'static) {
+        self.workshop = Some(Box::new(Workshop::new(Box::new(server))));
+        self.sync_phones();
+    }
+
+    /// Gives the workshop the results of a first quiz that an earlier session has saved.
+    pub fn set_earlier_quiz(&mut self, quiz: Option<EarlierQuiz>) {
+        if let Some(workshop) = &mut self.workshop {
+            workshop.saved_first_quiz = quiz;
+        }
+    }
+
+    /// Makes the join screen show a message until that screen is first closed.
+    pub fn set_join_notice(&mut self, notice: JoinNotice) {
+        if let Some(workshop) = &mut self.workshop {
+            workshop.join_notice = notice;
+        }
+        self.sync_phones();
+    }
+
+    /// Identifies the still picture that matches the projector. A page has up to three: the start of its run, the
+    /// planned stop at which it waits for the speaker, and the end.
+    pub fn current_still_id(&self) -> StillId {
+        let has_finished = !self.is_page_unfinished();
+        let moment = if has_finished {
+            PageMoment::End
+        } else if self.has_reached_planned_stop() {
+            PageMoment::Stop
+        } else {
+            PageMoment::Start
+        };
+        StillId { page: self.lesson_or_quiz.page_index(), moment }
+    }
 }

@@ -54,42 +54,42 @@ impl App {
         let Some(workshop) = &mut self.workshop else { return };
         workshop.start_afresh();
     }
-}
 
-/// Moves a workshop that has just been opened to a checkpoint, behind the join screen. Returns `false`, and changes
-/// nothing, if the checkpoint does not fit the lesson or the quizzes.
-///
-/// If the program ends on page 15, the next start resumes there. The join screen says so, and offers to start
-/// afresh.
-pub fn resume_workshop(app: &mut App, checkpoint: &Checkpoint) -> bool {
-    let Some(lesson) = app.lesson_or_quiz.clone().restored_from(&checkpoint.lesson) else { return false };
-    let Some(quizzes) = restored_quizzes(checkpoint, &app.first_quiz()) else { return false };
+    /// Moves a workshop that has just been opened to a checkpoint, behind the join screen. Returns `false`, and changes
+    /// nothing, if the checkpoint does not fit the lesson or the quizzes.
+    ///
+    /// If the program ends on page 15, the next start resumes there. The join screen says so, and offers to start
+    /// afresh.
+    pub fn resume_workshop(&mut self, checkpoint: &Checkpoint) -> bool {
+        let Some(lesson) = self.lesson_or_quiz.clone().restored_from(&checkpoint.lesson) else { return false };
+        let Some(quizzes) = restored_quizzes(checkpoint, &self.first_quiz()) else { return false };
 
-    app.lesson_or_quiz = lesson;
-    app.talk.elapsed = Duration::from_secs(checkpoint.talked_s.into());
-    app.load_page_at_end();
-    for quiz in quizzes {
-        app.keep_closed_quiz(quiz);
+        self.lesson_or_quiz = lesson;
+        self.talk.elapsed = Duration::from_secs(checkpoint.talked_s.into());
+        self.load_page_at_end();
+        for quiz in quizzes {
+            self.keep_closed_quiz(quiz);
+        }
+
+        // The server opens the players' seats only once the levels have been shown. So retrace the host's path: to the
+        // levels, back to the lesson, and into a quiz. `sync_phones` tells the server of each move.
+        if checkpoint.has_seats {
+            self.open_place(Screen::Levels);
+            self.sync_phones();
+        }
+        if checkpoint.part != Part::Levels {
+            self.close_screens_above_root();
+            self.sync_phones();
+        }
+        if let Part::Quiz(which) = checkpoint.part {
+            self.open_workshop_quiz(which);
+            self.sync_phones();
+        }
+        true
     }
 
-    // The server opens the players' seats only once the levels have been shown. So retrace the host's path: to the
-    // levels, back to the lesson, and into a quiz. `sync_phones` tells the server of each move.
-    if checkpoint.has_seats {
-        app.open_place(Screen::Levels);
-        app.sync_phones();
+    /// Where the workshop is, such as `page 15 of the lesson`.
+    pub fn workshop_position(&self) -> String {
+        self.current_part().describe_position(&self.lesson_or_quiz)
     }
-    if checkpoint.part != Part::Levels {
-        app.close_screens_above_root();
-        app.sync_phones();
-    }
-    if let Part::Quiz(which) = checkpoint.part {
-        app.open_workshop_quiz(which);
-        app.sync_phones();
-    }
-    true
-}
-
-/// Where the workshop is, such as `page 15 of the lesson`.
-pub fn workshop_position(app: &App) -> String {
-    app.current_part().describe_position(&app.lesson_or_quiz)
 }

@@ -1,6 +1,7 @@
 //! Reloads the scenario file, and hands out requests to save. The app does no I/O: its caller watches, reads and writes
 //! the files.
 
+use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::spec::RunSpec;
 
 use super::App;
@@ -95,5 +96,22 @@ impl App {
             Ok(message) => self.show_in_caption(message),
             Err(problem) => self.show_problem(problem),
         }
+    }
+
+    /// The run to save as a scenario file: the one that breaks a player's fix, the moves of a game, or the editor's run.
+    pub fn scenario_to_save(&self) -> Option<RunSpec> {
+        let shows_failure_of_fix = self.is_in_level() && self.challenges().failure_outside_level_rules.is_some();
+        if shows_failure_of_fix {
+            return Some(self.spec().clone());
+        }
+        if let Some(game) = self.visible_game() {
+            return Some(game.to_spec());
+        }
+        Some(self.editor_state()?.spec().clone())
+    }
+
+    /// The advice that Ctrl-S saves on the Advice screen, once its search has ended.
+    pub fn advice_to_save(&self) -> Option<SpecAdvice> {
+        self.advice_state()?.advice_for_real_client()
     }
 }

@@ -54,10 +54,10 @@ impl App {
     pub(super) const fn is_watching_replay(&self) -> bool {
         self.role.is_seat() && matches!(self.places.top().origin(), PlaceOrigin::Replay)
     }
-}
 
-/// Makes the list of levels show how to join a room, and count its seats.
-pub fn start_hosting(app: &mut App, audience: Audience) {
-    app.role = WorkshopRole::Host(audience);
-    app.copy_join_address_to_levels();
+    /// Makes the list of levels show how to join a room, and count its seats.
+    pub fn start_hosting(&mut self, audience: Audience) {
+        self.role = WorkshopRole::Host(audience);
+        self.copy_join_address_to_levels();
+    }
 }

@@ -12,7 +12,7 @@
 
 mod chart;
 mod recipe;
-pub(crate) mod text;
+pub mod text;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;

@@ -16,7 +16,6 @@ use retryscope_core::internal::lesson::{bars, code_steps};
 use retryscope_core::lesson::{Choice, Code, Slide as SlideKind};
 use round_numbers::both_round_numbers;
 pub(crate) use round_numbers::correct_answers;
-pub use round_numbers::quiz_rounds;
 pub(super) use round_numbers::{beat_of_round, round_number};
 
 use super::join_address::{AddressChoice, JoinAddress};
@@ -231,28 +230,28 @@ impl Phones {
             Some(false) => None,
         });
     }
+
+    /// A flag that tells the server to offer the lesson as a file, the *handout*. It is set once the talk has reached its
+    /// last summary or its last page. The caller may clear it.
+    pub fn handout_offered_flag(&self) -> Arc<AtomicBool> {
+        Arc::clone(&self.is_handout_offered)
+    }
+
+    /// Makes the talk say that its handout is being prepared. The caller then sets the returned cell: to `true` once the
+    /// file is ready, or to `false` if it could not be made.
+    pub fn announce_handout(&mut self) -> Arc<OnceLock<bool>> {
+        Arc::clone(self.handout_export.insert(Arc::default()))
+    }
+
+    /// Like [`Self::new`], for a room whose address can change. `find` returns the candidates, the best first.
+    pub fn with_addresses(ballot: impl Ballot + 'static, find: impl Fn() -> Vec<JoinAddress> + 'static) -> Self {
+        let choice = AddressChoice::new(find);
+        let (url, who_can_join) =
+            choice.chosen().map(|address| (address.url.clone(), address.who_can_join)).unwrap_or_default();
+        Self { address_choice: Some(choice), ..Self::new(ballot, url, who_can_join) }
+    }
 }
 
 fn premise(lesson: &LessonState) -> Vec<String> {
     lesson.beat().say.iter().map(ToString::to_string).collect()
-}
-
-/// Like [`Phones::new`], for a room whose address can change. `find` returns the candidates, the best first.
-pub fn phones_with_addresses(ballot: impl Ballot + 'static, find: impl Fn() -> Vec<JoinAddress> + 'static) -> Phones {
-    let choice = AddressChoice::new(find);
-    let (url, who_can_join) =
-        choice.chosen().map(|address| (address.url.clone(), address.who_can_join)).unwrap_or_default();
-    Phones { address_choice: Some(choice), ..Phones::new(ballot, url, who_can_join) }
-}
-
-/// A flag that tells the server to offer the lesson as a file, the *handout*. It is set once the talk has reached its
-/// last summary or its last page. The caller may clear it.
-pub fn handout_offered_flag(phones: &Phones) -> Arc<AtomicBool> {
-    Arc::clone(&phones.is_handout_offered)
-}
-
-/// Makes the talk say that its handout is being prepared. The caller then sets the returned cell: to `true` once the
-/// file is ready, or to `false` if it could not be made.
-pub fn announce_handout(phones: &mut Phones) -> Arc<OnceLock<bool>> {
-    Arc::clone(phones.handout_export.insert(Arc::default()))
 }

@@ -81,6 +81,11 @@ impl Picture {
         let encoded = encode((0..).zip(self.cells(y)).map(|(x, (_, cell))| (x, 0, cell)));
         encoded.strip_prefix(HOME).unwrap_or(&encoded).to_owned() + "\n"
     }
+
+    /// Whether a cell is struck out. [`ResolvedStyle`] is released, so it cannot say that.
+    pub fn is_struck_out(&self, x: u16, y: u16) -> bool {
+        self.0[(x, y)].modifier.contains(Modifier::CROSSED_OUT)
+    }
 }
 
 /// A reusable render target. Allocating a buffer would cost more than rendering a frame.
@@ -168,9 +173,4 @@ fn resolve_style(cell: &Cell) -> ResolvedStyle {
     let text = if has(Modifier::DIM) { text.blended_over(ground, DIM_OPACITY_PERCENT) } else { text };
     let (text, ground) = if has(Modifier::REVERSED) { (ground, text) } else { (text, ground) };
     ResolvedStyle { text, ground, bold: has(Modifier::BOLD), underlined: has(Modifier::UNDERLINED) }
-}
-
-/// Whether a cell is struck out. [`ResolvedStyle`] is released, so it cannot say that.
-pub fn is_struck_out(picture: &Picture, x: u16, y: u16) -> bool {
-    picture.0[(x, y)].modifier.contains(Modifier::CROSSED_OUT)
 }

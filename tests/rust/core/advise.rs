@@ -16,12 +16,11 @@ use retryscope_core::internal::advise::{SpecAdvice, all_questions};
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::report::{ReportLength, advice_report};
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::keys::{Action, Direction};
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::widgets::picture::Picture;
-use retryscope_screen::internal::{advice_to_save, perform};
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::keys::{Action, Direction};
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::theme::Appearance;
+use retryscope_screen::widgets::picture::Picture;
 use serde_json::json;
 
 use crate::support::{self, effort};
@@ -112,10 +111,10 @@ fn a_preset_contract_keeps_its_name_until_an_answer_changes_it() {
     assert_eq!((other.contract.name.as_str(), other.contract.source.is_none()), ("your-service", true));
     // Changing an answer and changing it back restores the name.
     let mut app = App::new(&stripe, LessonState::built_in(), Appearance::default()).expect("a short run");
-    perform(&mut app, Action::Advise);
+    app.perform(Action::Advise);
     let named = |app: &App| app.advice_state().expect("open").scenario().contract == stripe.contract;
     for (key, is_named) in [(Direction::Down, true), (Direction::Right, false), (Direction::Left, true)] {
-        perform(&mut app, Action::Move(key));
+        app.perform(Action::Move(key));
         assert_eq!(named(&app), is_named, "{key:?}");
     }
     // 7 days is not among the choices.
@@ -420,47 +419,47 @@ fn the_checklist_omits_items_that_do_not_apply() {
 #[test]
 fn the_screen_can_answer_judge_fix_and_play() {
     let mut app = opened("naive-retry", "none");
-    perform(&mut app, Action::Advise);
+    app.perform(Action::Advise);
     let is_safe = |app: &mut App| {
         app.finish_tasks();
         app.advice_state().expect("open").told.latest.as_ref().expect("it is known").advice.is_safe()
     };
     assert!(!is_safe(&mut app));
     for _ in 0..5 {
-        perform(&mut app, Action::Move(Direction::Down));
+        app.perform(Action::Move(Direction::Down));
     }
     // Escalate after the last attempt, then return to the key.
     for direction in [Direction::Down, Direction::Down, Direction::Right, Direction::Up, Direction::Up] {
-        perform(&mut app, Action::Move(direction));
+        app.perform(Action::Move(direction));
     }
     // From none to per-attempt, per-run, hashed, per-intent; and back to per-run.
     for _ in 0..4 {
-        perform(&mut app, Action::Move(Direction::Right));
+        app.perform(Action::Move(Direction::Right));
     }
     assert!(is_safe(&mut app));
-    perform(&mut app, Action::Move(Direction::Left));
-    perform(&mut app, Action::Move(Direction::Left));
+    app.perform(Action::Move(Direction::Left));
+    app.perform(Action::Move(Direction::Left));
     assert!(!is_safe(&mut app));
     // The advice follows the question on key retention.
-    perform(&mut app, Action::Check);
-    perform(&mut app, Action::Move(Direction::Left));
-    perform(&mut app, Action::Open);
+    app.perform(Action::Check);
+    app.perform(Action::Move(Direction::Left));
+    app.perform(Action::Open);
     app.finish_tasks();
     let summary = Picture::of(&app, (100, 30)).text();
     assert!(summary.contains("Change the client (pin the key)"), "{summary}");
     // With the fix applied, it is safe.
-    perform(&mut app, Action::Check);
+    app.perform(Action::Check);
     assert!(is_safe(&mut app));
     // Back at the key: on to none, and to per-attempt.
-    perform(&mut app, Action::Nth(5));
+    app.perform(Action::Nth(5));
     for _ in 0..2 {
-        perform(&mut app, Action::Move(Direction::Right));
+        app.perform(Action::Move(Direction::Right));
     }
     assert!(!is_safe(&mut app));
-    perform(&mut app, Action::Play);
+    app.perform(Action::Play);
     assert!(app.trace().kinds().into_iter().any(is_unsafe));
     assert!(app.player().playing, "and is played");
-    perform(&mut app, Action::Close);
+    app.perform(Action::Close);
     assert!(!is_safe(&mut app) && app.drawn_screen() == Screen::Advice, "the answers are still there");
     // Opening another run prefills the answers from it.
     app.reload_spec(Ok(opened("pinned-intent-key", "lost-ack").trace().spec().clone()));
@@ -576,10 +575,10 @@ fn problems_that_need_many_faults_or_another_reaction_are_found_and_fixed() {
 fn saving_after_previewing_the_fix_keeps_the_original_answers() {
     let mut app = opened("naive-retry", "none");
     for action in [Action::Advise, Action::Check, Action::Open, Action::Check, Action::Save] {
-        perform(&mut app, action);
+        app.perform(action);
         app.finish_tasks();
     }
-    let advice = advice_to_save(&app).expect("advice");
+    let advice = app.advice_to_save().expect("advice");
     let fixed = advice.recommended_scenario().strategy;
     assert_eq!((fixed.key, fixed.on_exhausted), (KeySource::PerIntent, OnExhausted::Escalate));
     let markdown = advice_report::markdown(&advice, "retries.json");
@@ -591,11 +590,11 @@ fn saving_after_previewing_the_fix_keeps_the_original_answers() {
 #[test]
 fn the_screen_lists_every_choice_of_the_current_question() {
     let mut app = opened("naive-retry", "none");
-    perform(&mut app, Action::Advise);
+    app.perform(Action::Advise);
     app.finish_tasks();
     assert!(!Picture::of(&app, (200, 55)).text().contains("Not safe"), "nothing has been answered");
     for action in [Action::Nth(5), Action::Open, Action::Nth(0)] {
-        perform(&mut app, action);
+        app.perform(action);
     }
     for question in questions() {
         for size in effort::sampled([(60, 18), (80, 24), (200, 55)], 3) {
@@ -603,7 +602,7 @@ fn the_screen_lists_every_choice_of_the_current_question() {
             assert!(question.answers.iter().all(|answer| screen.contains(&format!(") {}", answer.say))), "{screen}");
             assert!(screen.contains("Not safe"), "{screen}");
         }
-        perform(&mut app, Action::Move(Direction::Down));
+        app.perform(Action::Move(Direction::Down));
     }
 }
 

@@ -14,8 +14,8 @@ use retryscope::export::{cast, mermaid, otlp, page, perfetto, svg, table};
 use retryscope::model::{Fault, Scenario, Strategy, Time, gallery};
 use retryscope::sim::simulate;
 use retryscope::trace::{EventKind, Snapshot, Trace};
-use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::widgets::picture::Picture;
+use retryscope_screen::theme::Appearance;
+use retryscope_screen::widgets::picture::Picture;
 use serde_json::Value;
 
 const SIZE: (u16, u16) = (80, 24);
@@ -32,7 +32,7 @@ fn run(scenario: &Scenario) -> Trace {
     simulate(scenario).expect("a short run")
 }
 
-fn screen(scenario: &Scenario, at: Option<Time>) -> retryscope_screen::internal::app::App {
+fn screen(scenario: &Scenario, at: Option<Time>) -> retryscope_screen::app::App {
     Screen::Run.open(run(scenario), at, Appearance::default())
 }
 

@@ -18,11 +18,11 @@ use retryscope::trace::{
     ChargeId, EventKind, Key, MessageId, Observed, Payload, Refusal, Report, Response, Snapshot, Trace,
 };
 use retryscope_core::internal::details::by_topic;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::runs::live_feed::Feed;
-use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::widgets::picture::Picture;
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::runs::live_feed::Feed;
+use retryscope_screen::theme::Appearance;
+use retryscope_screen::widgets::picture::Picture;
 
 use crate::tui::paint::key;
 

@@ -10,7 +10,7 @@ use retryscope::trace::OutcomeKind;
 use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::screens::why::state::Why;
+use retryscope_screen::screens::why::state::Why;
 use serde_json::{Value, json};
 
 use crate::support::generators::{sensible, times};

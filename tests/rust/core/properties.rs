@@ -21,7 +21,7 @@ use retryscope::trace::story::sentence;
 use retryscope::trace::{
     Divergence, Event, EventKind, OutcomeKind, Recorder, Report, Snapshot, Tally, Trace, Verdict, divergence,
 };
-use retryscope_screen::internal::screens::why::state::Why;
+use retryscope_screen::screens::why::state::Why;
 use serde_json::Value;
 
 use crate::support::effort;

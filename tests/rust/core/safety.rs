@@ -13,11 +13,10 @@ use retryscope::trace::OutcomeKind;
 use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::assumption::crash_hint;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::keys::Action;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::perform;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::keys::Action;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};
 
 use crate::compat::challenges::grading::{earlier_with, start, submit};
@@ -60,7 +59,7 @@ fn spec(file: &Value) -> RunSpec {
 fn search_tab(scenario: &Scenario) -> Option<Scenario> {
     let mut app = App::new(scenario, LessonState::built_in(), Appearance::default()).unwrap();
     app.search_screen_mut().search.bounds.faults = 2;
-    perform(&mut app, Action::SearchAndMap);
+    app.perform(Action::SearchAndMap);
     app.finish_tasks();
     assert!(app.search_screen().search.task.is_result_complete());
     Some(app.search_screen().search.failing_run()?.to_scenario())

@@ -7,7 +7,7 @@ use retryscope::model::{Contract, Fault, Scenario, Strategy, Time};
 use retryscope::sim::simulate;
 use retryscope::trace::Trace;
 use retryscope::trace::story::sentence;
-use retryscope_screen::internal::screens::why::state::Why;
+use retryscope_screen::screens::why::state::Why;
 
 /// Defaults to naive retry without a fault.
 fn scenario(members: &str) -> Scenario {

@@ -1,6 +1,6 @@
 //! The JSON Lines event log.
 
-use retryscope_screen::internal::screens::why::state::Why;
+use retryscope_screen::screens::why::state::Why;
 use serde_json::{Value, json};
 
 use crate::import::harness::{

@@ -4,17 +4,14 @@ use std::time::Duration;
 
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
-use retryscope_screen::internal::app::broadcast::host_workshop;
-use retryscope_screen::internal::app::player::enable_animation;
-use retryscope_screen::internal::app::workshop::WorkshopServer;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::keys::ControlFlow;
-use retryscope_screen::internal::lesson::state::{LessonState, Page, PageKind};
-use retryscope_screen::internal::lesson::voting::{Ballot, Phones, Question};
-use retryscope_screen::internal::lesson::workshop::Broadcast;
-use retryscope_screen::internal::screens::challenges::audience::Audience;
-use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::timed_key;
+use retryscope_screen::app::workshop::WorkshopServer;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::keys::ControlFlow;
+use retryscope_screen::lesson::state::{LessonState, Page, PageKind};
+use retryscope_screen::lesson::voting::{Ballot, Phones, Question};
+use retryscope_screen::lesson::workshop::Broadcast;
+use retryscope_screen::screens::challenges::audience::Audience;
+use retryscope_screen::theme::Appearance;
 
 use super::screen;
 use crate::support::effort;
@@ -63,7 +60,7 @@ impl WorkshopServer for NoServer {
 
     fn open_seats(
         &mut self,
-        _: &retryscope_screen::internal::screens::challenges::state::Challenges,
+        _: &retryscope_screen::screens::challenges::state::Challenges,
     ) -> Result<Audience, String> {
         Ok(Audience::new(String::new(), "", Vec::new))
     }
@@ -78,14 +75,14 @@ struct Host {
 impl Host {
     fn alone() -> Self {
         let mut app = App::with_lesson(built_in_lesson(), Appearance::default()).unwrap();
-        enable_animation(&mut app);
+        app.enable_animation();
         Self { app, last_key: String::new() }
     }
 
     fn of_workshop() -> Self {
         let mut host = Self::alone();
         host.app.open_room(Phones::new(NoServer, String::new(), ""));
-        host_workshop(&mut host.app, NoServer);
+        host.app.host_workshop(NoServer);
         host.tap("Enter");
         host
     }
@@ -94,7 +91,7 @@ impl Host {
         self.app.advance(after);
         let repeated_after = (self.last_key == name).then_some(after);
         name.clone_into(&mut self.last_key);
-        timed_key(&mut self.app, key(name), repeated_after)
+        self.app.timed_key(key(name), repeated_after)
     }
 
     fn tap(&mut self, names: &str) -> ControlFlow {

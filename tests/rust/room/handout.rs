@@ -10,13 +10,12 @@ use retryscope::export::page;
 use retryscope::internal::{number_questions, offer_lesson};
 use retryscope::lesson::Talk;
 use retryscope::room::Room;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::keys::Action;
-use retryscope_screen::internal::keys::step::StepDirection;
-use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
-use retryscope_screen::internal::lesson::voting::announce_handout;
-use retryscope_screen::internal::lesson::voting::{Ballot as _, Phones};
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::keys::Action;
+use retryscope_screen::keys::step::StepDirection;
+use retryscope_screen::lesson::state::{LessonState, PageKind};
+use retryscope_screen::lesson::voting::{Ballot as _, Phones};
+use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::{Phone, Response, room};
@@ -227,7 +226,7 @@ fn the_page_that_ends_a_talk_announces_the_file_only_once_it_is_ready() {
         for (is_ready, last_notice) in [(true, Some(OFFERED)), (false, None)] {
             let mut app = App::with_lesson(lesson.clone(), Appearance::default()).expect("short runs");
             let mut phones = Phones::new(room(), String::new(), "");
-            let export = announce_handout(&mut phones);
+            let export = phones.announce_handout();
             app.open_room(phones);
             act(&mut app, Action::PageForward);
             assert_eq!(notice(&app), None);

@@ -11,15 +11,14 @@ use retryscope::lesson::Talk;
 use retryscope::model::Task;
 use retryscope_core::internal::advise::questions_on_screen;
 use retryscope_core::internal::lesson::full_text_with_rewording;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::app::broadcast::host_workshop;
-use retryscope_screen::internal::app::seat::{Seat, SeatInput, SeatTemplate};
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::lesson::voting::Phones;
-use retryscope_screen::internal::runs::task::{Job, Spawner};
-use retryscope_screen::internal::screens::challenges::audience::Standing;
-use retryscope_screen::internal::terminal::notes_window;
-use retryscope_screen::internal::theme::{Appearance, Theme};
+use retryscope_screen::app::App;
+use retryscope_screen::app::seat::{Seat, SeatInput, SeatTemplate};
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::lesson::voting::Phones;
+use retryscope_screen::runs::task::{Job, Spawner};
+use retryscope_screen::screens::challenges::audience::Standing;
+use retryscope_screen::terminal::notes_window;
+use retryscope_screen::theme::{Appearance, Theme};
 use serde_json::{Value, json};
 
 use super::gate::NoServer;
@@ -96,7 +95,7 @@ fn short_talk() -> Talk {
 fn host(talk: Talk) -> App {
     let mut app = App::with_lesson(LessonState::of_talk(talk), Appearance::default()).unwrap();
     app.open_room(Phones::new(NoServer, String::new(), ""));
-    host_workshop(&mut app, NoServer);
+    app.host_workshop(NoServer);
     press(&mut app, "Esc");
     app
 }

@@ -4,7 +4,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant};
 
 use retryscope::internal::SeatRoom;
-use retryscope_screen::internal::screens::challenges::state::Challenges;
+use retryscope_screen::screens::challenges::state::Challenges;
 use serde_json::{Value, json};
 
 use super::{Phone, Response, room};

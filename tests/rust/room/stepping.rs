@@ -10,17 +10,14 @@ use std::time::Duration;
 
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
-use retryscope_screen::internal::app::broadcast::{current_still_id, host_workshop};
-use retryscope_screen::internal::app::player::enable_animation;
-use retryscope_screen::internal::app::workshop::WorkshopServer;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::lesson::state::{LessonState, Page, PageKind};
-use retryscope_screen::internal::lesson::voting::{Ballot, Phones, Question, Reveal};
-use retryscope_screen::internal::lesson::workshop::Broadcast;
-use retryscope_screen::internal::screens::challenges::audience::Audience;
-use retryscope_screen::internal::screens::challenges::state::Challenges;
-use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::timed_key;
+use retryscope_screen::app::workshop::WorkshopServer;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::lesson::state::{LessonState, Page, PageKind};
+use retryscope_screen::lesson::voting::{Ballot, Phones, Question, Reveal};
+use retryscope_screen::lesson::workshop::Broadcast;
+use retryscope_screen::screens::challenges::audience::Audience;
+use retryscope_screen::screens::challenges::state::Challenges;
+use retryscope_screen::theme::Appearance;
 
 use crate::support::effort;
 use crate::tui::lesson::{each_page, lesson};
@@ -133,10 +130,10 @@ impl Speaker {
             since_last_key: Duration::ZERO,
             history: vec![format!("{start:?}, in a room: {is_in_room}")],
         };
-        enable_animation(&mut speaker.app);
+        speaker.app.enable_animation();
         if is_in_room {
             speaker.app.open_room(Phones::new(speaker.phone.clone(), String::new(), ""));
-            host_workshop(&mut speaker.app, speaker.phone.clone());
+            speaker.app.host_workshop(speaker.phone.clone());
             speaker.press_after(0, "Enter");
         }
         if let Start::Quiz(_) = start {
@@ -167,7 +164,7 @@ impl Speaker {
         for name in names.split_whitespace() {
             self.wait(wait_ms);
             let gap = std::mem::take(&mut self.since_last_key);
-            timed_key(&mut self.app, key(name), (self.last_key == name).then_some(gap));
+            self.app.timed_key(key(name), (self.last_key == name).then_some(gap));
             name.clone_into(&mut self.last_key);
             self.history.push(name.to_owned());
         }
@@ -348,7 +345,7 @@ fn esc_restores_the_page_the_clock_and_the_pause_after_a_visit() {
 fn no_step_shows_an_answer_on_the_projector_or_on_a_phone() {
     for mut speaker in speakers(Start::all().filter(|start| start.is_question()), 3, 13) {
         let question = speaker.page();
-        let page_index = current_still_id(&speaker.app).page;
+        let page_index = speaker.app.current_still_id().page;
         let asked_at = speaker.app.lesson_state().beat().at;
         assert_eq!(question.unwrap().kind, PageKind::Question, "{}", speaker.report());
 

@@ -7,18 +7,15 @@ use std::time::Duration;
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use retryscope::internal::{offer_lesson, open_workshop};
 use retryscope::lesson::Talk;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::app::player::enable_animation;
-use retryscope_screen::internal::app::quizzes::unsaved_quizzes;
-use retryscope_screen::internal::app::role::start_hosting;
-use retryscope_screen::internal::keys::ControlFlow;
-use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
-use retryscope_screen::internal::lesson::voting::Phones;
-use retryscope_screen::internal::screens::challenges::audience::Audience;
-use retryscope_screen::internal::screens::reply::SaveRequest;
-use retryscope_screen::internal::terminal::Program as _;
-use retryscope_screen::internal::terminal::runtime::Runtime;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::keys::ControlFlow;
+use retryscope_screen::lesson::state::{LessonState, PageKind};
+use retryscope_screen::lesson::voting::Phones;
+use retryscope_screen::screens::challenges::audience::Audience;
+use retryscope_screen::screens::reply::SaveRequest;
+use retryscope_screen::terminal::Program as _;
+use retryscope_screen::terminal::runtime::Runtime;
+use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::seats::Browser;
@@ -47,7 +44,7 @@ impl Workshop {
         // Exporting the built-in lesson would take seconds.
         offer_lesson(&room, &mut phones, &two_slides()).unwrap();
         open_workshop(&room, phones, &mut app).unwrap();
-        enable_animation(&mut app);
+        app.enable_animation();
         Self { app, phone: Phone::joined(room.address()) }
     }
 
@@ -192,12 +189,12 @@ fn each_part_keeps_its_own_place_and_votes() {
         room.press(KeyCode::Home);
         room.open(Part::QuizBefore);
         room.assert_shows("Question 3/6");
-        assert_eq!(unsaved_quizzes(&room.app).len(), 1);
+        assert_eq!(room.app.unsaved_quizzes().len(), 1);
     }
     room.press(KeyCode::Home);
     room.press(KeyCode::Home);
     room.assert_shows("first save it with Ctrl-S");
-    assert_eq!(unsaved_quizzes(&room.app).len(), 1);
+    assert_eq!(room.app.unsaved_quizzes().len(), 1);
 
     let mut runtime = Runtime::new(room.app, |_, _| Ok("Saved.".to_owned()));
     runtime.key(KeyEvent::new(KeyCode::Char('s'), KeyModifiers::CONTROL), None);
@@ -226,7 +223,7 @@ fn undoing_a_jump_to_the_end_takes_the_lessons_file_back() {
 #[test]
 fn quitting_asks_until_the_results_are_saved() {
     type Export = fn(&App, SaveRequest) -> Result<String, String>;
-    let succeeds: Export = |app, request| Ok(format!("{request:?} {}", unsaved_quizzes(app).len()));
+    let succeeds: Export = |app, request| Ok(format!("{request:?} {}", app.unsaved_quizzes().len()));
     let fails: Export = |_, _| Err("The disk is full.".to_owned());
     let quit = KeyEvent::from(KeyCode::Char('q'));
     let save = KeyEvent::new(KeyCode::Char('s'), KeyModifiers::CONTROL);
@@ -317,7 +314,7 @@ fn a_phone_gets_a_still_of_every_stop_and_nothing_before_the_projector() {
 fn the_host_learns_of_a_seats_error_on_the_list_of_levels() {
     let mut app = App::with_lesson(two_slides(), Appearance::default()).unwrap();
     let error = Cell::new(Some("overflow".to_owned()));
-    start_hosting(&mut app, Audience::new(String::new(), "", Vec::new).with_errors(move || error.take()));
+    app.start_hosting(Audience::new(String::new(), "", Vec::new).with_errors(move || error.take()));
     app.advance(Duration::ZERO);
     assert!(app.status_message().is_none());
     app.key(KeyCode::Char('j').into());

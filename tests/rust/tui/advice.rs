@@ -4,9 +4,9 @@ use retryscope::advise::default_scenario;
 use retryscope::lesson;
 use retryscope::model::Contract;
 use retryscope_core::internal::recipe;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::theme::Appearance;
 
 use crate::tui::paint::{open_file, opened, paint, press, screen, text, words};
 
@@ -215,7 +215,7 @@ fn a_files_record_and_circumstances_reach_the_advice_and_the_saved_file() {
     let shown = flat(&mut app, (80, 24));
     assert!(shown.contains("(send once)") && shown.contains("Save the key that step 3 sends"), "{shown}");
 
-    let saved = retryscope_screen::internal::advice_to_save(&app).expect("advice").recommended_spec();
+    let saved = app.advice_to_save().expect("advice").recommended_spec();
     assert!(
         saved.key_source().pin_options().is_some_and(|pin| pin.key_lifetime.is_zero())
             && saved.circumstances().len() >= 2

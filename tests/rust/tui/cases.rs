@@ -2,7 +2,7 @@
 
 use insta::assert_snapshot;
 use retryscope::model::{Time, gallery};
-use retryscope_screen::internal::app::Screen;
+use retryscope_screen::app::Screen;
 
 use crate::tui::paint::{opened, paint, part_of_row, press, press_in_vain, press_unchecked, sampled, screen, text};
 

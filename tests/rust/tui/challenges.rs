@@ -7,13 +7,11 @@ use insta::assert_snapshot;
 use retryscope::challenge::Challenge;
 use retryscope::model::Strategy;
 use retryscope::model::strategy::KeySource;
-use retryscope_screen::internal;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::frame::input::StatusMessage;
-use retryscope_screen::internal::scenario_to_save;
-use retryscope_screen::internal::screens::challenges::state::{Challenges, Progress};
-use retryscope_screen::internal::screens::reply::SaveRequest;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::frame::input::StatusMessage;
+use retryscope_screen::screens::challenges::state::{Challenges, Progress};
+use retryscope_screen::screens::reply::SaveRequest;
+use retryscope_screen::theme::Appearance;
 use serde_json::json;
 
 use crate::compat::challenges::grading::{earlier, earlier_with};
@@ -121,7 +119,7 @@ fn own_fix(scenario: &serde_json::Value) -> App {
     let file = json!({"name": "Own", "kind": "mend", "ask": "Prevent it.", "faults": 1, "scenario": scenario});
     let mut app = app("naive-retry", "none", Appearance::default());
     let challenge = Challenge::from_json(&file.to_string()).unwrap();
-    app.show_challenges(internal::challenges(vec![challenge], Progress::default()));
+    app.show_challenges(Challenges::new(vec![challenge], Progress::default()));
     play(&mut app, "Enter");
     app
 }
@@ -349,7 +347,7 @@ fn the_level_editor_gives_an_original_value_in_the_words_of_the_lesson() {
 #[test]
 fn a_changed_setting_plays_the_run_again() {
     let mut app = level(REWORDED_RETRY);
-    internal::app::player::enable_animation(&mut app);
+    app.enable_animation();
     assert_contains(&screen(&app), "[hashed key]");
     assert_contains(&screen(&app), "2 charges");
 
@@ -419,7 +417,7 @@ fn an_incorrect_policy_is_shown_under_its_counterexample() {
 fn a_fix_that_a_crash_breaks_shows_and_saves_that_run_until_a_setting_changes() {
     let strategy = json!({"key": "hashed", "maxAttempts": 1, "onExhausted": "escalate"});
     let mut app = own_fix(&json!({"strategy": strategy, "fault": "lost-ack", "whatIf": ["model-rewords"]}));
-    let saved_charges = |app: &App| scenario_to_save(app).unwrap().simulate().unwrap().ledger().len();
+    let saved_charges = |app: &App| app.scenario_to_save().unwrap().simulate().unwrap().ledger().len();
     assert_eq!(saved_charges(&app), 1);
 
     submit(&mut app);
@@ -430,7 +428,7 @@ fn a_fix_that_a_crash_breaks_shows_and_saves_that_run_until_a_setting_changes() 
     assert_eq!(saved_charges(&app), 2);
 
     choose(&mut app, &[PINNED_KEY]);
-    assert_eq!(scenario_to_save(&app).unwrap().settings().strategy.crash, None);
+    assert_eq!(app.scenario_to_save().unwrap().settings().strategy.crash, None);
 }
 
 #[test]

@@ -5,9 +5,9 @@ use proptest::prelude::{prop_assert, proptest};
 use retryscope::model::{AgentId, Fault, Scenario, Strategy};
 use retryscope::trace::world::Activity;
 use retryscope::trace::{Report, Snapshot};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::explain::code::Change;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::explain::code::Change;
+use retryscope_screen::theme::Appearance;
 
 use crate::support::generators::any_spec;
 use crate::tui::lesson::{EXPLORE, page_named};

@@ -7,9 +7,9 @@ use insta::assert_snapshot;
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{Fault, Scenario, Strategy, Text};
 use retryscope::trace::Observed;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::theme::Appearance;
 
 use crate::tui::paint::{self, at_end, open_at, paint, press, screen, secs, text};
 

@@ -3,8 +3,8 @@
 use insta::assert_snapshot;
 use retryscope::model::{Scenario, Text, json};
 use retryscope::trace::Observed;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::theme::Appearance;
 
 use crate::tui::lesson::{each_page, is_question, lesson};
 use crate::tui::paint::{at_end, built_in_lesson, case, open, open_file, opened, paint, press, screen, text, words};

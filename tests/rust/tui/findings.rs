@@ -4,14 +4,14 @@ use crossterm::event::KeyCode;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use retryscope::import::Importer;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::keys::ControlFlow;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::screens::findings::state::{FindingEntry, Severity};
-use retryscope_screen::internal::terminal::Program;
-use retryscope_screen::internal::terminal::findings::FindingList;
-use retryscope_screen::internal::terminal::runtime::Runtime;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::keys::ControlFlow;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::screens::findings::state::{FindingEntry, Severity};
+use retryscope_screen::terminal::Program;
+use retryscope_screen::terminal::findings::FindingList;
+use retryscope_screen::terminal::runtime::Runtime;
+use retryscope_screen::theme::Appearance;
 use serde_json::json;
 
 /// A list of `count` duplicates, whose tasks are named `order-1` and so on.

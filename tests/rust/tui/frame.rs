@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use retryscope::model::Scenario;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::theme::Appearance;
 
 use crate::tui::lesson::{each_page, lesson, page_named};
 use crate::tui::paint::{SIZE, find, open, opened, paint, press, sampled};

@@ -7,15 +7,13 @@ use ratatui::layout::Size;
 use regex_lite::Regex;
 use retryscope::challenge::Challenge;
 use retryscope::trace::Snapshot;
-use retryscope_screen::internal;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::keys::Context;
-use retryscope_screen::internal::screens::challenges::state::{Challenges, Progress};
-use retryscope_screen::internal::screens::reply::SaveRequest;
-use retryscope_screen::internal::terminal::Program as _;
-use retryscope_screen::internal::terminal::runtime::Runtime;
-use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::{game, game_buttons, scenario_to_save};
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::keys::Context;
+use retryscope_screen::screens::challenges::state::{Challenges, Progress};
+use retryscope_screen::screens::reply::SaveRequest;
+use retryscope_screen::terminal::Program as _;
+use retryscope_screen::terminal::runtime::Runtime;
+use retryscope_screen::theme::Appearance;
 
 use crate::support;
 use crate::tui::paint::{app, drawn, find, paint, press, press_in_vain, press_unchecked, sampled, screen, text, words};
@@ -75,7 +73,7 @@ fn key_of(app: &App, step: &str) -> String {
         "skip" => return "]".to_owned(),
         key => return key.to_owned(),
     };
-    let button = game_buttons(app).into_iter().find(|button| button.label.starts_with(label));
+    let button = app.game_buttons().into_iter().find(|button| button.label.starts_with(label));
     button.unwrap_or_else(|| panic!("no button for {step}:\n{}", screen(app))).key
 }
 
@@ -87,7 +85,7 @@ pub(crate) fn stored(release: &str, name: &str) -> App {
     let path = support::data("releases").join(format!("{release}/files/challenges/{name}.json"));
     let challenge = Challenge::from_json(&std::fs::read_to_string(path).unwrap()).unwrap();
     let mut app = app("naive-retry", "none", Appearance::default());
-    app.show_challenges(internal::challenges(vec![challenge], Progress::default()));
+    app.show_challenges(Challenges::new(vec![challenge], Progress::default()));
     play(&mut app, "Enter");
     app
 }
@@ -137,7 +135,7 @@ fn a_win_has_its_own_banner_and_shows_every_charge_from_80x24() {
             let shown = text(&paint(&app, size));
             let (above, stage) = shown.split_once("╭ Agent").unwrap();
             assert!(above.contains("par!") && above.contains("next") && above.contains("watch the fix"), "{shown}");
-            let mut ledger = game(&app).unwrap().trace().ledger().iter();
+            let mut ledger = app.visible_game().unwrap().trace().ledger().iter();
             assert!(size.1 < 24 || ledger.all(|charge| stage.contains(&format!("{} ", charge.id))), "{shown}");
         }
     }
@@ -153,7 +151,7 @@ fn a_result_appears_only_when_the_last_move_has_arrived() {
         ("deliver deliver", "Not this time"),
     ] {
         let mut app = level(1, "");
-        internal::app::player::enable_animation(&mut app);
+        app.enable_animation();
         play(&mut app, moves);
         assert!(screen(&app).contains("Goal:") && !screen(&app).contains(result), "{}", screen(&app));
         app.advance(Duration::from_secs(1));
@@ -208,7 +206,7 @@ fn a_held_message_is_drawn_as_held_and_enter_never_releases_it() {
     assert_snapshot!("holding-60x18", text(&paint(&app, (60, 18))));
     play(&mut app, "deliver deliver deliver wait");
     press_in_vain(&mut app, "Enter ] 1");
-    let keys: Vec<String> = game_buttons(&app).iter().map(|one| format!("{} {}", one.key, one.label)).collect();
+    let keys: Vec<String> = app.game_buttons().iter().map(|one| format!("{} {}", one.key, one.label)).collect();
     assert_eq!(keys, ["3 release request 1", "u undo"]);
 }
 
@@ -220,7 +218,7 @@ fn no_stop_shows_the_future_and_each_shows_its_goal_and_its_buttons() {
     for number in [1, 2, 3, 5, 7, 9, 10, 11, 12, 13, 14] {
         let mut app = level(number, "");
         for round in sampled(0..24, 13) {
-            while let Some(position) = game(&app).filter(|position| !position.is_over()) {
+            while let Some(position) = app.visible_game().filter(|position| !position.is_over()) {
                 let size = SIZES[(round + state) % 3];
                 let shown = text(&paint(&app, size));
                 let deadlines: Vec<String> = position.deadlines().iter().map(|one| one.at.to_string()).collect();
@@ -243,7 +241,7 @@ fn no_stop_shows_the_future_and_each_shows_its_goal_and_its_buttons() {
                 assert!(shown.contains("Goal: ") && shown.contains("par ") && !shown.contains("delayed"), "{shown}");
                 assert!(deadlines.first().is_none_or(|next| shown.contains(next)), "{shown}");
 
-                let mut buttons = game_buttons(&app);
+                let mut buttons = app.game_buttons();
                 assert!(buttons.iter().all(|button| shown.contains(&button.label)), "{shown}");
                 buttons.retain(|button| button.is_move);
                 state = (state * 75 + 74) % 65_537;
@@ -261,13 +259,17 @@ fn every_move_can_be_undone_and_redone() {
         let mut app = level(number, "");
         let mut stops = Vec::new();
         for key in keys.split(' ') {
-            stops.push(format!("{:?}", game(&app).map(|game| (game.now(), game.to_spec(), game.legal_moves()))));
+            stops
+                .push(format!("{:?}", app.visible_game().map(|game| (game.now(), game.to_spec(), game.legal_moves()))));
             play(&mut app, key);
         }
         let won = screen(&app);
         for stop in stops.iter().rev() {
             play(&mut app, "undo");
-            assert_eq!(format!("{:?}", game(&app).map(|game| (game.now(), game.to_spec(), game.legal_moves()))), *stop);
+            assert_eq!(
+                format!("{:?}", app.visible_game().map(|game| (game.now(), game.to_spec(), game.legal_moves()))),
+                *stop
+            );
         }
         press_in_vain(&mut app, "u");
         play(&mut app, &"U ".repeat(stops.len()));
@@ -314,7 +316,7 @@ fn a_near_miss_says_by_how_much() {
         (2, "deliver lose deliver deliver", "Lookup 1 found ch_1"),
     ] {
         let mut app = level(number, keys);
-        while game(&app).is_some_and(|game| !game.is_over()) {
+        while app.visible_game().is_some_and(|game| !game.is_over()) {
             play(&mut app, "skip");
         }
         let shown = words(&screen(&app));
@@ -367,7 +369,7 @@ fn ctrl_s_saves_the_moves_as_a_scenario_that_check_reproduces() {
     assert_eq!(app.take_save(), Some(SaveRequest::Scenario));
 
     let path = std::env::temp_dir().join(format!("retryscope-game-{}.json", std::process::id()));
-    std::fs::write(&path, serde_json::to_string(&scenario_to_save(&app).unwrap()).unwrap()).unwrap();
+    std::fs::write(&path, serde_json::to_string(&app.scenario_to_save().unwrap()).unwrap()).unwrap();
     let output = support::program().arg("check").arg(&path).output().unwrap();
     std::fs::remove_file(&path).unwrap();
     let said = String::from_utf8(output.stdout).unwrap();
@@ -400,7 +402,7 @@ fn an_unfinished_game_is_still_there_after_esc() {
     play(&mut app, "Esc Esc j Enter");
     assert_eq!(screen(&app), before);
     let solved = level(1, "deliver lose deliver Esc 1 Enter");
-    assert_eq!(game(&solved).unwrap().trick_count(), 0, "a solved challenge starts afresh");
+    assert_eq!(solved.visible_game().unwrap().trick_count(), 0, "a solved challenge starts afresh");
 }
 
 #[test]

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::theme::Appearance;
 use serde_json::json;
 
 use crate::tui::lesson::{forward, lesson, play_out, present};

@@ -1,9 +1,9 @@
 //! Keys across screens: the clock keys, the menu, the help, and hints about keys.
 
 use retryscope::model::Time;
-use retryscope_screen::internal::app::{App, Overlay, Screen};
-use retryscope_screen::internal::keys::Context;
-use retryscope_screen::internal::lesson::state::PageKind;
+use retryscope_screen::app::{App, Overlay, Screen};
+use retryscope_screen::keys::Context;
+use retryscope_screen::lesson::state::PageKind;
 
 use crate::tui::paint::{
     SIZE, open_at, opened, paint, press, press_in_vain, press_unchecked, row, sampled, screen, secs, text,

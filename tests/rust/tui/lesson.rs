@@ -28,15 +28,15 @@ use std::time::Duration;
 
 use regex_lite::Regex;
 use retryscope::lesson::{ResolvedQuestion, Talk};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::keys::ControlFlow;
-use retryscope_screen::internal::keys::{Action, Context};
-use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
-use retryscope_screen::internal::terminal::Program;
-use retryscope_screen::internal::terminal::notes_files::Publication;
-use retryscope_screen::internal::terminal::notes_files::{NotesFolder, Presenter};
-use retryscope_screen::internal::terminal::notes_window::NotesView;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::keys::ControlFlow;
+use retryscope_screen::keys::{Action, Context};
+use retryscope_screen::lesson::state::{LessonState, PageKind};
+use retryscope_screen::terminal::Program;
+use retryscope_screen::terminal::notes_files::Publication;
+use retryscope_screen::terminal::notes_files::{NotesFolder, Presenter};
+use retryscope_screen::terminal::notes_window::NotesView;
+use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};
 
 use crate::tui::paint::{

@@ -2,7 +2,7 @@
 
 use retryscope::model::{Scenario, Task, Text};
 use retryscope::trace::story;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::theme::Appearance;
 use serde_json::json;
 
 use crate::tui::paint::{open, paint, presets_and_cases, press, sampled, text};

@@ -7,8 +7,8 @@ use proptest::sample::{Index, select};
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope::trace::{EventKind, Trace};
-use retryscope_screen::internal::runs::pace::Pace;
-use retryscope_screen::internal::runs::schedule::{
+use retryscope_screen::runs::pace::Pace;
+use retryscope_screen::runs::schedule::{
     FRAME_INTERVAL, PlaybackPosition, PlaybackRange, PlaybackSchedule, SpeakerStop,
 };
 

@@ -12,15 +12,14 @@ use ratatui::{Frame, Terminal, TerminalOptions, Viewport};
 use retryscope::model::text::width;
 use retryscope::model::{Fault, Scenario, Strategy, Time, gallery};
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::app::draw;
-use retryscope_screen::internal::keys::Action;
-use retryscope_screen::internal::keys::ControlFlow;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::perform;
-use retryscope_screen::internal::runs::clock::Player;
-use retryscope_screen::internal::theme::rgb::{Rgb, rgb};
-use retryscope_screen::internal::theme::{Appearance, Theme};
+use retryscope_screen::app::App;
+use retryscope_screen::app::draw;
+use retryscope_screen::keys::Action;
+use retryscope_screen::keys::ControlFlow;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::runs::clock::Player;
+use retryscope_screen::theme::rgb::{Rgb, rgb};
+use retryscope_screen::theme::{Appearance, Theme};
 
 pub(crate) use crate::support::effort::sampled;
 
@@ -324,7 +323,7 @@ pub(crate) fn act(app: &mut App, action: Action) -> ControlFlow {
     if action == Action::PageForward {
         finish_page(app);
     }
-    let flow = perform(app, action);
+    let flow = app.perform(action);
     if matches!(action, Action::Chapter(_)) {
         finish_page(app);
     }

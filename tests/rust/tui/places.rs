@@ -1,15 +1,15 @@
 //! Every screen opens over the current place, and Esc gives that place back.
 
 use ratatui::layout::Size;
-use retryscope_screen::internal::app::seat::{Seat, SeatInput, SeatTemplate};
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::runs::task::Spawner;
-use retryscope_screen::internal::screens::challenges::audience::Standing;
-use retryscope_screen::internal::screens::challenges::state::Challenges;
-use retryscope_screen::internal::screens::why::state::Why;
-use retryscope_screen::internal::terminal::Program;
-use retryscope_screen::internal::terminal::runtime::Runtime;
-use retryscope_screen::internal::theme::Theme;
+use retryscope_screen::app::seat::{Seat, SeatInput, SeatTemplate};
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::runs::task::Spawner;
+use retryscope_screen::screens::challenges::audience::Standing;
+use retryscope_screen::screens::challenges::state::Challenges;
+use retryscope_screen::screens::why::state::Why;
+use retryscope_screen::terminal::Program;
+use retryscope_screen::terminal::runtime::Runtime;
+use retryscope_screen::theme::Theme;
 
 use crate::support::effort::sampled;
 use crate::tui::lesson::{EXPLORE, forward, lesson};

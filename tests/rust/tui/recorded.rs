@@ -9,10 +9,10 @@ use retryscope::model::task::Args;
 use retryscope::model::{AgentId, Fault, Scenario, Strategy, Time};
 use retryscope::sim::live::{FaultSchedule, Live, Outgoing, UpstreamOutcome};
 use retryscope::trace::{Report, Trace};
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::runs::live_feed::Feed;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::runs::live_feed::Feed;
+use retryscope_screen::theme::Appearance;
 
 use crate::support::effort::sampled;
 use crate::tui::paint::{find, open, paint, press, press_in_vain, press_unchecked, row, text};

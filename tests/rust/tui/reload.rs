@@ -6,10 +6,10 @@ use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use retryscope::model::{Scenario, Text};
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::app::Screen;
-use retryscope_screen::internal::terminal::Program;
-use retryscope_screen::internal::terminal::runtime::Runtime;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::Screen;
+use retryscope_screen::terminal::Program;
+use retryscope_screen::terminal::runtime::Runtime;
+use retryscope_screen::theme::Appearance;
 
 use crate::tui::paint::{key, open, press, screen, text};
 
@@ -145,7 +145,7 @@ fn reloading_removes_a_deleted_strategy_from_the_grid() {
 #[test]
 fn a_reloaded_file_is_not_an_edit_that_esc_would_discard() {
     let mut app = open(&case("plain-retry"), Appearance::default());
-    app.show_matrix(retryscope_screen::internal::runs::grid::Sets::default());
+    app.show_matrix(retryscope_screen::runs::grid::Sets::default());
     press(&mut app, "Enter");
     app.reload_spec(Ok(RunSpec::from_scenario(case("stored-failure"))));
     press(&mut app, "Esc");

@@ -2,10 +2,10 @@
 
 use ratatui::layout::Size;
 use retryscope::model::{Scenario, Time};
-use retryscope_screen::internal::app::Screen;
-use retryscope_screen::internal::terminal::Program;
-use retryscope_screen::internal::terminal::runtime::Runtime;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::Screen;
+use retryscope_screen::terminal::Program;
+use retryscope_screen::terminal::runtime::Runtime;
+use retryscope_screen::theme::Appearance;
 
 use crate::tui::paint::{
     SIZE, at_end, case, drawn, find, key, open, opened, paint, press, press_unchecked, row, sampled, screen, text,

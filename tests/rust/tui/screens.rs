@@ -9,9 +9,9 @@ use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Size;
 use ratatui::style::{Color, Modifier};
 use retryscope::model::{Scenario, Time};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::theme::rgb::rgb;
-use retryscope_screen::internal::theme::{Appearance, Theme};
+use retryscope_screen::app::App;
+use retryscope_screen::theme::rgb::rgb;
+use retryscope_screen::theme::{Appearance, Theme};
 
 use crate::tui::paint::{app, contrast, find, open, paint, press, sampled, screen, text};
 

@@ -11,14 +11,13 @@ use proptest::prelude::*;
 use proptest::test_runner::{RngAlgorithm, TestRng};
 use regex_lite::Regex;
 use retryscope::challenge::Challenge;
-use retryscope_screen::internal::app::role::start_hosting;
-use retryscope_screen::internal::app::seat::{Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate};
-use retryscope_screen::internal::app::{App, Overlay, Screen};
-use retryscope_screen::internal::keys::ControlFlow;
-use retryscope_screen::internal::runs::task::{Job, Spawner};
-use retryscope_screen::internal::screens::challenges::audience::{Audience, Standing};
-use retryscope_screen::internal::screens::challenges::state::{Challenges, Progress};
-use retryscope_screen::internal::theme::{Appearance, Theme};
+use retryscope_screen::app::seat::{Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate};
+use retryscope_screen::app::{App, Overlay, Screen};
+use retryscope_screen::keys::ControlFlow;
+use retryscope_screen::runs::task::{Job, Spawner};
+use retryscope_screen::screens::challenges::audience::{Audience, Standing};
+use retryscope_screen::screens::challenges::state::{Challenges, Progress};
+use retryscope_screen::theme::{Appearance, Theme};
 
 use crate::support::effort;
 use crate::tui::game::play;
@@ -470,10 +469,9 @@ fn projector() -> App {
     ];
     let mut app = app("naive-retry", "none", Appearance::default());
     app.show_challenges(Challenges::default());
-    start_hosting(
-        &mut app,
-        Audience::new("http://192.168.100.100:4243".to_owned(), "Join the same network.", move || seats.clone()),
-    );
+    app.start_hosting(Audience::new("http://192.168.100.100:4243".to_owned(), "Join the same network.", move || {
+        seats.clone()
+    }));
     app
 }
 

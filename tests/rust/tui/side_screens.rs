@@ -10,7 +10,7 @@ use retryscope::trace::{EventKind, Payload, Refusal, Response, Trace};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::internal::what_if::WhatIfQuestion;
-use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::app::{App, Screen};
 
 use crate::tui::lesson::{each_page, first_question, forward, is_question, lesson, page_named};
 use crate::tui::paint::{open_file, paint, press, press_unchecked, row, screen, text, words};

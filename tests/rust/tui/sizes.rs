@@ -4,9 +4,9 @@ use ratatui::buffer::Buffer;
 use retryscope::model::task::{Args, Name};
 use retryscope::model::text::{Text, width};
 use retryscope::model::{Fault, Scenario, Strategy, TICK, Task, Time};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::frame::window::SIZE_MIN;
-use retryscope_screen::internal::theme::{Appearance, Theme};
+use retryscope_screen::app::App;
+use retryscope_screen::frame::window::SIZE_MIN;
+use retryscope_screen::theme::{Appearance, Theme};
 
 use crate::tui::paint::{self, opened, paint, presets_and_cases, press, press_unchecked, sampled, text};
 use crate::tui::stage::Stage;

@@ -17,8 +17,8 @@ pub(crate) use reader::{Row, Stage, time_in};
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope::trace::Snapshot;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::theme::Appearance;
 use serde_json::json;
 
 use crate::tui::lesson::{forward, present};

@@ -8,10 +8,10 @@ use std::time::Duration;
 use insta::assert_snapshot;
 use proptest::prelude::*;
 use retryscope::model::Scenario;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::keys::ControlFlow;
-use retryscope_screen::internal::runs::clock;
-use retryscope_screen::internal::theme::{Appearance, Theme};
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::keys::ControlFlow;
+use retryscope_screen::runs::clock;
+use retryscope_screen::theme::{Appearance, Theme};
 
 use crate::tui::paint::{
     SIZE, open, opened, paint, part_of_row, press, press_in_vain, press_unchecked, row, sampled, screen, selected_run,

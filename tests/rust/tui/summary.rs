@@ -10,8 +10,8 @@ use retryscope::model::by_name::Preset;
 use retryscope::model::{Contract, Strategy, Time, json};
 use retryscope::trace::OutcomeKind;
 use retryscope_core::internal::recipe;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::theme::Appearance;
 
 use crate::tui::paint::{SIZE, app, open, opened, paint, press, press_unchecked, row, sampled, screen, text, words};
 use crate::tui::sizes::SIZES;

@@ -9,10 +9,8 @@ use ratatui::style::{Color, Modifier};
 use retryscope::model::{AgentId, Scenario, Time};
 use retryscope::trace::world::Activity;
 use retryscope::trace::{Payload, Snapshot};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::app::player::show_position;
-use retryscope_screen::internal::page_schedule;
-use retryscope_screen::internal::theme::{Appearance, StyleRole, Theme};
+use retryscope_screen::app::App;
+use retryscope_screen::theme::{Appearance, StyleRole, Theme};
 use serde_json::{Value, json};
 
 use crate::support::generators::{sensible, times};
@@ -325,13 +323,13 @@ fn the_playing_summary_counts_what_its_runs_hold_and_keeps_its_table_in_place() 
     let runs: Vec<_> = apps.iter().map(App::trace).collect();
     let mut app = lesson();
     press(&mut app, "End");
-    let schedule = page_schedule(app.lesson_state(), &runs);
+    let schedule = app.lesson_state().page_schedule(&runs);
     for size in [SMALL, SIZE, LARGE] {
-        show_position(&mut app, None);
+        app.show_position(None);
         let last_row = find(&text(&paint(&app, size)), "redelivery");
         for (second, completed, duplicates, open) in [(0, 0, 0, 0), (4, 8, 2, 0), (39, 16, 4, 4), (90, 16, 7, 0)] {
             let played = schedule.playing_time(Time::from_ms(second * 1_000));
-            show_position(&mut app, Some(schedule.position(played)));
+            app.show_position(Some(schedule.position(played)));
             let screen = text(&paint(&app, size));
             let totals = format!("Completed: {completed:<2}   Duplicates: {duplicates}");
             assert!(screen.contains(&totals) && screen.contains("01:32"), "{screen}");

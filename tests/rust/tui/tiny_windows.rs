@@ -3,15 +3,14 @@
 use std::mem::discriminant;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use retryscope_screen::internal::app::broadcast::host_workshop;
-use retryscope_screen::internal::app::{App, Overlay};
-use retryscope_screen::internal::frame::window::SIZE_MIN;
-use retryscope_screen::internal::keys::Context;
-use retryscope_screen::internal::lesson::voting::Phones;
-use retryscope_screen::internal::terminal::Program;
-use retryscope_screen::internal::terminal::notes_files::NotesFolder;
-use retryscope_screen::internal::terminal::notes_window::NotesView;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Overlay};
+use retryscope_screen::frame::window::SIZE_MIN;
+use retryscope_screen::keys::Context;
+use retryscope_screen::lesson::voting::Phones;
+use retryscope_screen::terminal::Program;
+use retryscope_screen::terminal::notes_files::NotesFolder;
+use retryscope_screen::terminal::notes_window::NotesView;
+use retryscope_screen::theme::Appearance;
 
 use crate::room::gate::NoServer;
 use crate::tui::challenges::solved_fix;
@@ -87,7 +86,7 @@ impl Place {
 fn join_screen() -> App {
     let mut app = lesson();
     app.open_room(Phones::new(NoServer, String::new(), ""));
-    host_workshop(&mut app, NoServer);
+    app.host_workshop(NoServer);
     assert_eq!(app.overlay(), Some(Overlay::Join));
     app
 }

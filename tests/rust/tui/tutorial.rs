@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use regex_lite::Regex;
-use retryscope_screen::internal::keys::ControlFlow;
+use retryscope_screen::keys::ControlFlow;
 
 use crate::support;
 use crate::tui::lesson::page_where;

@@ -4,8 +4,8 @@ use ratatui::buffer::Buffer;
 use ratatui::style::Modifier;
 use retryscope::model::{Fault, Scenario, Strategy, gallery};
 use retryscope::trace::OutcomeKind;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::theme::{Appearance, Theme};
+use retryscope_screen::app::App;
+use retryscope_screen::theme::{Appearance, Theme};
 
 use crate::support::effort;
 use crate::tui::paint::{at_end, case, open, open_at, paint, press, press_unchecked, row, screen, text, words};

@@ -4,8 +4,8 @@ use ratatui::layout::Size;
 use ratatui::style::{Color, Modifier};
 use regex_lite::Regex;
 use retryscope::model::gallery;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::theme::Appearance;
 
 use crate::tui::paint::{SIZE, app, at_end, opened, paint, press_unchecked, row, sampled, text, words};
 

@@ -8,7 +8,7 @@ mod pairs;
 pub(super) mod questions;
 pub(super) mod reasons;
 
-use retryscope_screen::internal::app::App;
+use retryscope_screen::app::App;
 
 use crate::tui::paint::press;
 

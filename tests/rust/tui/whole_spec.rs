@@ -8,10 +8,10 @@ use std::process::Output;
 use retryscope::lesson::Talk;
 use retryscope::model::Scenario;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::screens::reply::SaveRequest;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::screens::reply::SaveRequest;
+use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::paint::{open_file, press, press_unchecked, screen};
@@ -75,7 +75,7 @@ fn the_editor_saves_it_after_an_edit() {
     press(&mut app, "→");
     press_unchecked(&mut app, "Ctrl-S");
     assert_eq!(app.take_save(), Some(SaveRequest::Scenario));
-    let saved = serde_json::to_string(&retryscope_screen::internal::scenario_to_save(&app).unwrap()).unwrap();
+    let saved = serde_json::to_string(&app.scenario_to_save().unwrap()).unwrap();
     let saved = RunSpec::from_json(&saved).unwrap();
     assert!(is_whole(&saved) && saved.base_scenario().strategy.max_attempts.get() == 4, "{saved:?}");
 }

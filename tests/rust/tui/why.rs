@@ -12,10 +12,10 @@ use insta::assert_snapshot;
 use retryscope::model::{Scenario, Text, gallery};
 use retryscope::sim::simulate;
 use retryscope::trace::Observed;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::screens::why::state::Why;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::screens::why::state::Why;
+use retryscope_screen::theme::Appearance;
 
 use crate::support::effort::is_thorough;
 use crate::tui::paint::{

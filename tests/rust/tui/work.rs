@@ -8,11 +8,11 @@ use retryscope::model::task::Args;
 use retryscope::model::{AgentId, Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope::sim::live::{FaultSchedule, Live};
 use retryscope::trace::{Message, Payload, Trace, work};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::frame::window::SIZE_MIN;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::runs::live_feed::Feed;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::frame::window::SIZE_MIN;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::runs::live_feed::Feed;
+use retryscope_screen::theme::Appearance;
 
 use crate::tui::paint::{open, paint, press, press_unchecked};
 use crate::tui::sample::staggered;

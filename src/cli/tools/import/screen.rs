@@ -1,11 +1,11 @@
 //! Opens an import in the TUI: the list of findings and open calls, or the run if there is no finding.
 
 use retryscope_core::model::number::counted;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::screens::findings::state::{FindingEntry, Severity};
-use retryscope_screen::internal::terminal::findings::FindingList;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::screens::findings::state::{FindingEntry, Severity};
+use retryscope_screen::terminal::findings::FindingList;
+use retryscope_screen::theme::Appearance;
 use retryscope_tools::import::{Analysis, Finding, FindingKind, ImportedRun};
 use retryscope_tools::internal::{OpenCall, import_open_call_run, import_open_calls};
 
@@ -73,7 +73,7 @@ fn list_entry(finding: &Finding) -> FindingEntry {
     };
     let mut entry = FindingEntry::new(severity, finding.kind.to_string(), finding.headline(), finding.location());
     let line = finding.line.map(|line| format!(":{line}")).unwrap_or_default();
-    retryscope_screen::internal::set_short_location(&mut entry, format!("{}{line}", finding.file));
+    entry.set_short_location(format!("{}{line}", finding.file));
     for detail in finding.details() {
         entry.add_detail(detail.label, detail.text);
     }

@@ -6,9 +6,9 @@ use std::slice;
 
 use retryscope_core::model::{Fault, Time};
 use retryscope_core::trace::Trace;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::runs::live_feed::Feed;
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::runs::live_feed::Feed;
 use retryscope_tools::internal::lab::certificate_notice;
 use retryscope_tools::lab::Lab;
 use retryscope_tools::lab::child::Output;

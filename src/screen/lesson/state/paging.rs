@@ -102,7 +102,7 @@ impl LessonState {
 
     /// Whether this is the last summary of the current part. Only on that summary can the user select a run and open
     /// it.
-    pub(crate) fn is_on_selectable_summary(&self) -> bool {
+    pub fn is_on_selectable_summary(&self) -> bool {
         // A summary's beat can also have a question page.
         self.page().kind != PageKind::Question
             && self.last_summary_in(self.pages_of_current_part()) == Some(self.page_index)

@@ -110,7 +110,7 @@ impl LessonState {
 
     /// The answers to each question that a quiz counts. In a room, those are the votes of the first round. Unlike
     /// [`Self::score`], this includes questions whose answer is still hidden.
-    pub(crate) fn answer_counts(&self) -> Vec<QuestionScore> {
+    pub fn answer_counts(&self) -> Vec<QuestionScore> {
         let scores = self.questions_with_polls().map(|(_, question, poll)| {
             let right_option = question.right;
             if self.has_voting_audience() {

@@ -121,12 +121,6 @@ pub fn wording_hash(ask: &str, options: &[impl Serialize]) -> String {
     hash(json!([ask, options]))
 }
 
-/// The words of each question and of its options, which identify a saved workshop.
-pub fn question_wordings(lesson: &LessonState) -> Value {
-    let wordings = lesson.questions_with_polls().map(|(_, question, _)| json!(wording_of(question)));
-    with_escaped_joiners(wordings.collect())
-}
-
 fn hash(value: Value) -> String {
     fingerprint(with_escaped_joiners(value).to_string().as_bytes())
 }
@@ -154,5 +148,13 @@ const fn only_match(old_indices: &[usize], new_indices: &[usize]) -> Option<usiz
     match (old_indices, new_indices) {
         ([_], [index]) => Some(*index),
         _ => None,
+    }
+}
+
+impl LessonState {
+    /// The words of each question and of its options, which identify a saved workshop.
+    pub fn question_wordings(&self) -> Value {
+        let wordings = self.questions_with_polls().map(|(_, question, _)| json!(wording_of(question)));
+        with_escaped_joiners(wordings.collect())
     }
 }

@@ -79,7 +79,7 @@ impl LessonState {
     }
 
     /// Whether a quiz has reached its results. Call this only on a quiz.
-    pub(crate) fn is_quiz_finished(&self) -> bool {
+    pub fn is_quiz_finished(&self) -> bool {
         let is_past_questions = self.page().kind != PageKind::Question;
         // Reaching the results closes every poll, so the quiz stays finished if the host turns back to a question.
         is_past_questions || self.polls.iter().all(|poll| poll.is_closed)

@@ -228,4 +228,9 @@ impl LessonState {
         }
         schedule
     }
+
+    /// The playback of the open page, which shows these runs.
+    pub fn page_schedule(&self, runs: &[&Trace]) -> PlaybackSchedule {
+        self.playback_schedule(runs, self.page_start())
+    }
 }

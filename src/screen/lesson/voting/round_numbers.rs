@@ -23,19 +23,11 @@ pub(super) fn both_round_numbers(lesson: &LessonState, beat: usize) -> [u32; 2] 
     [FIRST_ROUND, SECOND_ROUND].map(|round| round_number(lesson.workshop_quiz, beat, round))
 }
 
-/// Both round numbers of each question of a quiz, in a workshop or not. Empty for any other lesson.
-pub fn quiz_rounds(lesson: &LessonState) -> Vec<[u32; 2]> {
-    if !lesson.is_quiz_in_any_phase() {
-        return Vec::new();
-    }
-    let asked = lesson.lesson.beats.iter().enumerate().filter(|(_, beat)| beat.question.is_some());
-    asked.map(|(beat, _)| both_round_numbers(lesson, beat)).collect()
-}
-
 /// The right vote in the first round of each question of a quiz.
 pub(crate) fn correct_answers(quiz: &LessonState) -> Vec<CorrectAnswer> {
     let mut votes = Vec::new();
-    for ([first_round_number, _], (_, question, poll)) in quiz_rounds(quiz).into_iter().zip(quiz.questions_with_polls())
+    for ([first_round_number, _], (_, question, poll)) in
+        quiz.quiz_rounds().into_iter().zip(quiz.questions_with_polls())
     {
         // In an unfinished quiz, a question without answers may never have been asked.
         let was_asked = quiz.is_quiz_finished() || !poll.is_unanswered();
@@ -44,4 +36,15 @@ pub(crate) fn correct_answers(quiz: &LessonState) -> Vec<CorrectAnswer> {
         }
     }
     votes
+}
+
+impl LessonState {
+    /// Both round numbers of each question of a quiz, in a workshop or not. Empty for any other lesson.
+    pub fn quiz_rounds(&self) -> Vec<[u32; 2]> {
+        if !self.is_quiz_in_any_phase() {
+            return Vec::new();
+        }
+        let asked = self.lesson.beats.iter().enumerate().filter(|(_, beat)| beat.question.is_some());
+        asked.map(|(beat, _)| both_round_numbers(self, beat)).collect()
+    }
 }

@@ -39,6 +39,11 @@ impl FindingEntry {
     pub fn add_detail(&mut self, label: String, text: String) {
         self.details.push(FindingDetail { label, text });
     }
+
+    /// Says where in a log `retryscope import` made a finding, in a form that fits a narrow column, such as `app.log:12`.
+    pub fn set_short_location(&mut self, location: String) {
+        self.short_location = Some(location);
+    }
 }
 
 /// What the list shows.

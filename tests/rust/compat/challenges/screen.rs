@@ -1,8 +1,8 @@
 //! The challenges and the saved progress of earlier releases, on screen.
 
 use retryscope::challenge::{Kind, facts};
-use retryscope_screen::internal::screens::challenges::state::{Challenges, Progress};
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::screens::challenges::state::{Challenges, Progress};
+use retryscope_screen::theme::Appearance;
 
 use super::grading::{earlier, earlier_of_kind};
 use crate::core::challenges::Mark;

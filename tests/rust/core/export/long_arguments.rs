@@ -6,8 +6,8 @@ use retryscope::model::task::Args;
 use retryscope::model::text::fit;
 use retryscope::model::{Effect, Scenario};
 use retryscope::trace::Trace;
-use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::widgets::picture::Picture;
+use retryscope_screen::theme::Appearance;
+use retryscope_screen::widgets::picture::Picture;
 use serde_json::{Value, json};
 
 use super::run;

@@ -10,10 +10,9 @@ use retryscope::lesson::Talk;
 use retryscope::model::text::escape_markup;
 use retryscope::model::{Scenario, Time, gallery};
 use retryscope_core::internal::recipe;
-use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
-use retryscope_screen::internal::offers_next_steps;
-use retryscope_screen::internal::runs::pace::Pace;
-use retryscope_screen::internal::runs::schedule::{PlaybackRange, PlaybackSchedule};
+use retryscope_screen::lesson::state::{LessonState, PageKind};
+use retryscope_screen::runs::pace::Pace;
+use retryscope_screen::runs::schedule::{PlaybackRange, PlaybackSchedule};
 use serde_json::{Value, json};
 
 use super::{run, scenario};
@@ -133,7 +132,7 @@ fn lesson_pages() -> Vec<(LessonState, &'static str)> {
 fn main_summary() -> (LessonState, &'static str) {
     lesson_pages()
         .into_iter()
-        .find(|(page, _)| offers_next_steps(page))
+        .find(|(page, _)| page.is_on_selectable_summary())
         .expect("only `cargo thorough` exports the summary")
 }
 
@@ -161,7 +160,11 @@ fn each_page_of_the_lesson_has_its_link_its_words_and_only_its_own_code() {
         assert_eq!(section.contains("<figure class=\"code"), staging.code.is_some(), "{section}");
         let is_recipe = &*page.beat().title == "The recipe";
         assert_eq!(section.contains("<code>retryscope starter</code>"), is_recipe, "{section}");
-        assert_eq!(section.contains("<code>retryscope starter --help</code>"), offers_next_steps(&page), "{section}");
+        assert_eq!(
+            section.contains("<code>retryscope starter --help</code>"),
+            page.is_on_selectable_summary(),
+            "{section}"
+        );
         assert!(page.beat().note.iter().all(|note| !shows(&LESSON.html, note)), "a presenter note is exported");
     }
 }

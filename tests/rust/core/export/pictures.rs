@@ -11,10 +11,10 @@ use retryscope::export::screen::Screen;
 use retryscope::export::{cast, svg};
 use retryscope::model::Time;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
-use retryscope_screen::internal::theme::{Appearance, Theme};
-use retryscope_screen::internal::widgets::picture::Picture;
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::state::{LessonState, PageKind};
+use retryscope_screen::theme::{Appearance, Theme};
+use retryscope_screen::widgets::picture::Picture;
 use serde_json::Value;
 
 use self::named_parts::Part;

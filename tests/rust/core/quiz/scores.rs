@@ -1,10 +1,10 @@
 //! Scores when people come late, leave early or skip a question.
 
 use crossterm::event::KeyCode;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::widgets::picture::Picture;
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::theme::Appearance;
+use retryscope_screen::widgets::picture::Picture;
 use serde_json::json;
 
 use super::{form, question, retryscope};

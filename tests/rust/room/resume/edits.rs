@@ -10,8 +10,8 @@ use std::{fs, thread};
 use lessons::{Beat, Lesson, Page};
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
-use retryscope_screen::internal::lesson::state::{LessonEdit, QuestionBeats, QuestionIdentity};
-use retryscope_screen::internal::lesson::workshop::Checkpoint;
+use retryscope_screen::lesson::state::{LessonEdit, QuestionBeats, QuestionIdentity};
+use retryscope_screen::lesson::workshop::Checkpoint;
 use rustix::process::Signal;
 use serde_json::{Value, json};
 

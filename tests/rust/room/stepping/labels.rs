@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use retryscope::model::{TICK, Time};
-use retryscope_screen::internal::app::{Overlay, Screen};
-use retryscope_screen::internal::keys::Context;
-use retryscope_screen::internal::keys::ControlFlow;
-use retryscope_screen::internal::lesson::state::{Page, PageKind};
+use retryscope_screen::app::{Overlay, Screen};
+use retryscope_screen::keys::Context;
+use retryscope_screen::keys::ControlFlow;
+use retryscope_screen::lesson::state::{Page, PageKind};
 
 use super::{Speaker, Start, speakers};
 use crate::tui::paint::key;

@@ -5,8 +5,8 @@ use proptest::sample::{Index, select};
 use ratatui::buffer::Buffer;
 use retryscope::model::Time;
 use retryscope::trace::{EventKind, Trace};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::theme::Appearance;
 use serde_json::json;
 
 use crate::support::generators::{sensible, times};

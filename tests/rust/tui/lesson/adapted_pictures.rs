@@ -2,8 +2,8 @@
 
 use retryscope::lesson::Talk;
 use retryscope::model::Task;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::state::LessonState;
 
 use super::{forward, start, turn_until};
 use crate::tui::paint::{SIZE, paint, press, screen, text};

@@ -1,8 +1,8 @@
 //! Large banners: when they appear, and that their rows reveal nothing.
 
 use retryscope::model::{Scenario, Time};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::{each_page, page_named, present};

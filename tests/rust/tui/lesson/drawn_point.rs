@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::{each_page, forward, is_question, lesson, page_where, present};

@@ -1,9 +1,9 @@
 //! The lesson's last page: the one summary, its runs, and the questions from the audience.
 
 use retryscope::model::{Scenario, Time};
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::runs::grid::Cell;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::runs::grid::Cell;
+use retryscope_screen::theme::Appearance;
 use serde_json::json;
 
 use super::{forward, lesson, page, play_out, present};

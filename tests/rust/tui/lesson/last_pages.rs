@@ -4,9 +4,9 @@ use retryscope::lesson::{Talk, full_text};
 use retryscope::model::Task;
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::what_if::WhatIfQuestion;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::{each_page, lesson, present, start};

@@ -3,13 +3,11 @@
 use std::time::Duration;
 
 use retryscope::lesson::Talk;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::app::player::show_position;
-use retryscope_screen::internal::frame::input::Medium;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::page_schedule;
-use retryscope_screen::internal::runs::schedule::PlaybackSchedule;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::frame::input::Medium;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::runs::schedule::PlaybackSchedule;
+use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};
 
 use crate::tui::paint::{find, paint, text};
@@ -25,11 +23,11 @@ impl PlayingPage {
         let lesson = LessonState::of_talk(Talk::from_json(&file.to_string()).unwrap());
         let mut app = App::with_lesson(lesson, Appearance::default()).unwrap();
         app.replace_medium(Medium::Page);
-        Self { schedule: page_schedule(app.lesson_state(), &[app.trace()]), app }
+        Self { schedule: app.lesson_state().page_schedule(&[app.trace()]), app }
     }
 
     fn picture(&mut self, played: Duration) -> String {
-        show_position(&mut self.app, Some(self.schedule.position(played)));
+        self.app.show_position(Some(self.schedule.position(played)));
         text(&paint(&self.app, (120, 30)))
     }
 }

@@ -1,9 +1,9 @@
 //! Getting around the lesson: pages, chapters, the menu, and the ways out and back.
 
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::keys::Context;
-use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::keys::Context;
+use retryscope_screen::lesson::state::{LessonState, PageKind};
+use retryscope_screen::theme::Appearance;
 use serde_json::json;
 
 use super::{

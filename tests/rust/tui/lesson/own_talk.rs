@@ -6,10 +6,10 @@ use retryscope::challenge::Challenge;
 use retryscope::lesson::{Talk, from_str, full_text, quizzes};
 use retryscope::model::{Scenario, Task};
 use retryscope_core::internal::lesson::quiz_about;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::terminal::notes_window;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::terminal::notes_window;
+use retryscope_screen::theme::Appearance;
 use serde_json::json;
 
 use super::navigation::QUIZ;

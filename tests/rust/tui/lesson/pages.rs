@@ -2,8 +2,8 @@
 
 use retryscope::lesson::Talk;
 use retryscope::model::Text;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::lesson::state::{LessonState, PageKind};
 
 use super::{each_page, is_question, lesson, start, without_page_number};
 use crate::support::folders;

@@ -1,6 +1,6 @@
 //! The two pages on which a person decides.
 
-use retryscope_screen::internal::app::App;
+use retryscope_screen::app::App;
 
 use super::{forward, page_where};
 use crate::tui::paint::{SIZE, paint, press, screen, text, words};

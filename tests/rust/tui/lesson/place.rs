@@ -2,9 +2,9 @@
 
 use retryscope::lesson::{Talk, full_text};
 use retryscope::model::{Fault, Strategy, Task};
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::keys::ControlFlow;
-use retryscope_screen::internal::lesson::state::{LessonState, PageKind};
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::keys::ControlFlow;
+use retryscope_screen::lesson::state::{LessonState, PageKind};
 use serde_json::{Value, json};
 
 use super::{each_page, first_question, lesson, page_where, start};

@@ -3,12 +3,10 @@
 use std::time::Duration;
 
 use retryscope::model::{SimDuration, Time};
-use retryscope_screen::internal::app::player::enable_animation;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::keys::Context;
-use retryscope_screen::internal::lesson::state::PageKind;
-use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::timed_key;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::keys::Context;
+use retryscope_screen::lesson::state::PageKind;
+use retryscope_screen::theme::Appearance;
 use serde_json::json;
 
 use super::{first_question, is_question, lesson, page, play_out, present, question};
@@ -145,7 +143,7 @@ fn no_page_plays_for_long_or_moves_its_stage_or_has_more_than_nine_keys() {
 fn the_opening_page_plays_and_turns_at_the_first_press() {
     let mut app = lesson();
     let finished = screen(&app);
-    enable_animation(&mut app);
+    app.enable_animation();
     assert_ne!(screen(&app), finished);
     app.advance(3 * SECOND);
     assert_eq!(screen(&app), finished);
@@ -178,14 +176,14 @@ fn the_summary_plays_only_if_the_talk_leads_there() {
 fn a_held_key_stops_on_the_outcome_and_at_the_question_of_a_room() {
     let is_dropped = |app: &mut App, ms| {
         let before = (app.drawn_screen(), page(app), app.clock_time());
-        timed_key(app, key("→"), Some(Duration::from_millis(ms)));
+        app.timed_key(key("→"), Some(Duration::from_millis(ms)));
         (app.drawn_screen(), page(app), app.clock_time()) == before
     };
     let mut app = opened();
     assert!(!is_dropped(&mut app, 30));
     press(&mut app, "End");
     let outcome = screen(&app);
-    timed_key(&mut app, key("→"), Some(Duration::from_millis(30)));
+    app.timed_key(key("→"), Some(Duration::from_millis(30)));
     assert!(screen(&app).contains("The run has ended."), "{}", screen(&app));
     assert!(is_dropped(&mut app, 30) && !is_dropped(&mut app, 300));
     press(&mut app, "←");
@@ -201,7 +199,7 @@ fn a_held_key_stops_on_the_outcome_and_at_the_question_of_a_room() {
 fn a_move_of_a_game_travels_for_less_than_a_second_and_delays_no_key() {
     let mut still = opened();
     let mut moving = opened();
-    enable_animation(&mut moving);
+    moving.enable_animation();
     for keys in ["j Enter Enter", "1 Enter"] {
         for app in [&mut still, &mut moving] {
             press_unchecked(app, keys);

@@ -3,9 +3,9 @@
 use ratatui::style::Modifier;
 use retryscope::lesson::{Pane, Talk};
 use retryscope_core::internal::lesson::has_progress_bar;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::theme::Appearance;
 use serde_json::json;
 
 use super::{EXPLORE, each_page, present, start, turn_until};

@@ -5,15 +5,12 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use retryscope::lesson::{Talk, warnings};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::app::broadcast::host_workshop;
-use retryscope_screen::internal::app::lesson_file::ReloadedLesson;
-use retryscope_screen::internal::app_of;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::lesson::voting::Phones;
-use retryscope_screen::internal::terminal::Program as _;
-use retryscope_screen::internal::terminal::runtime::Runtime;
-use retryscope_screen::internal::terminal::runtime::with_watched_lesson;
+use retryscope_screen::app::App;
+use retryscope_screen::app::lesson_file::ReloadedLesson;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::lesson::voting::Phones;
+use retryscope_screen::terminal::Program as _;
+use retryscope_screen::terminal::runtime::Runtime;
 use serde_json::{Value, json};
 
 use super::{page, start};
@@ -53,11 +50,11 @@ impl Author {
         fs::write(&path, file.to_string()).unwrap();
 
         let runtime = Runtime::new(start(read(&path).unwrap().lesson), |_, _| Ok(String::new()));
-        Self { runtime: with_watched_lesson(runtime, &path, read), path, file, saved_at: SystemTime::now() }
+        Self { runtime: runtime.with_watched_lesson(&path, read), path, file, saved_at: SystemTime::now() }
     }
 
     fn app(&mut self) -> &mut App {
-        app_of(&mut self.runtime)
+        self.runtime.app_mut()
     }
 
     fn edit(&mut self, pointer: &str, text: &str) {
@@ -277,7 +274,7 @@ fn hands_a_quiz_and_the_lock_keep_the_lesson_and_say_so_once() {
 fn a_workshop_warns_about_its_votes_only_if_a_question_with_votes_has_changed() {
     let mut author = Author::new();
     author.app().open_room(Phones::new(NoServer, String::new(), ""));
-    host_workshop(author.app(), NoServer);
+    author.app().host_workshop(NoServer);
     press(author.app(), &format!("Enter {TO_QUESTION} +"));
 
     author.edit(SLIDE, "Melon");

@@ -4,8 +4,8 @@ use ratatui::buffer::{Buffer, Cell};
 use ratatui::style::Color;
 use regex_lite::Regex;
 use retryscope_core::internal::recipe;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::{EXPLORE, each_page, forward, page, page_named, present};

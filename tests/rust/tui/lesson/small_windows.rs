@@ -1,6 +1,6 @@
 //! Labels keep their meaning in a window of 60x18.
 
-use retryscope_screen::internal::app::App;
+use retryscope_screen::app::App;
 
 use super::{forward, lesson, page_named};
 use crate::tui::paint::{open_file, paint, press, press_unchecked, text};

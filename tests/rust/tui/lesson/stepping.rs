@@ -4,11 +4,10 @@ use std::time::Duration;
 
 use ratatui::layout::Size;
 use retryscope::model::{TICK, Time};
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::terminal::Program;
-use retryscope_screen::internal::terminal::runtime::Runtime;
-use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::{app_of, timed_key};
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::terminal::Program;
+use retryscope_screen::terminal::runtime::Runtime;
+use retryscope_screen::theme::Appearance;
 use serde_json::json;
 
 use super::playback::{playing_page, state};
@@ -29,7 +28,7 @@ fn key_bar(app: &App) -> String {
 /// Repeats a key as slowly as a held key may.
 fn hold(app: &mut App, name: &str) {
     for _ in 0..STEPS_MAX {
-        timed_key(app, key(name), Some(Duration::from_millis(100)));
+        app.timed_key(key(name), Some(Duration::from_millis(100)));
     }
 }
 
@@ -75,9 +74,9 @@ fn the_arrows_step_after_a_click_on_the_axis() {
     runtime.resized(Size::new(SIZE.0, SIZE.1));
 
     runtime.click(label);
-    press(app_of(&mut runtime), "→");
+    press(runtime.app_mut(), "→");
 
-    assert_eq!(secs(app_of(&mut runtime)), 1);
+    assert_eq!(secs(runtime.app_mut()), 1);
 }
 
 #[test]
@@ -113,7 +112,7 @@ fn a_held_arrow_passes_the_stop_and_ends_at_the_end_until_it_is_released() {
     assert_eq!(state(&app), (2, "conclusion".to_owned(), false));
     assert!(key_bar(&app).contains("Release the key"), "{}", key_bar(&app));
 
-    timed_key(&mut app, key("→"), Some(Duration::from_millis(101)));
+    app.timed_key(key("→"), Some(Duration::from_millis(101)));
     assert_eq!(page(&app), 3);
 }
 
@@ -134,7 +133,7 @@ fn keys_that_are_read_together_are_separate_presses_unless_the_key_was_held() {
         let mut app = playing_page();
 
         for gap_ms in [first_gap_ms, 0, 0, 0] {
-            timed_key(&mut app, key("→"), Some(Duration::from_millis(gap_ms)));
+            app.timed_key(key("→"), Some(Duration::from_millis(gap_ms)));
         }
 
         assert_eq!(page(&app), expected_page, "{first_gap_ms}");
@@ -418,7 +417,7 @@ fn a_clicker_can_leave_every_paused_page() {
             }
 
             let has_left = (0..STEPS_MAX).any(|_| {
-                timed_key(app, key(name), Some(SECOND));
+                app.timed_key(key(name), Some(SECOND));
                 app.lesson_state().page() != paused_page
             });
 
@@ -477,8 +476,8 @@ fn only_the_digit_of_the_offered_fix_plays_its_run() {
 #[test]
 fn the_first_question_of_a_quiz_is_timed_from_its_appearance() {
     let quiz = retryscope::lesson::from_str(retryscope::lesson::quizzes()[0]).unwrap();
-    let mut app = start(retryscope_screen::internal::lesson::state::LessonState::quiz(quiz));
-    retryscope_screen::internal::app::player::enable_animation(&mut app);
+    let mut app = start(retryscope_screen::lesson::state::LessonState::quiz(quiz));
+    app.enable_animation();
     // The event loop reports only the time that the app has asked for.
     app.advance(app.time_to_next_advance().expect("a timer"));
 

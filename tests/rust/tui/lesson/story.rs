@@ -4,11 +4,11 @@ use retryscope::lesson::{Slide, from_str, quizzes};
 use retryscope::model::strategy::KeySource;
 use retryscope::model::{Contract, Fault, Scenario, Strategy};
 use retryscope_core::internal::lesson::fold_statement;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::explain::code::Change;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::terminal::notes_window;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::explain::code::Change;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::terminal::notes_window;
+use retryscope_screen::theme::Appearance;
 use serde_json::json;
 
 use super::{EXPLORE, each_page, first_question, forward, is_question, lesson, page_named, page_where, present, start};

@@ -3,10 +3,9 @@
 use std::fmt::Debug;
 use std::time::Duration;
 
-use retryscope_screen::internal::app::player::enable_animation;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::keys::ControlFlow;
-use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::keys::ControlFlow;
+use retryscope_screen::lesson::state::LessonState;
 
 use super::{EXPLORE, each_page, first_question, forward, is_question, lesson, page, play_out};
 use crate::tui::paint::{press, press_in_vain, press_unchecked, sampled, screen};
@@ -79,7 +78,7 @@ fn esc_and_f5_in_any_order_leave_every_page_its_clock_and_its_votes_alone() {
     };
 
     let mut app = lesson();
-    enable_animation(&mut app);
+    app.enable_animation();
     loop {
         // The page plays for the first time, waits at any stop, has finished, and is paused.
         app.advance(SECOND / 2);

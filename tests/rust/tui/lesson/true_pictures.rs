@@ -3,10 +3,8 @@
 use ratatui::style::Modifier;
 use regex_lite::Regex;
 use retryscope::lesson::full_text;
-use retryscope_screen::internal::app::player::show_position;
-use retryscope_screen::internal::frame::input::Medium;
-use retryscope_screen::internal::page_schedule;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::frame::input::Medium;
+use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::{each_page, forward, is_question, lesson, page_named, page_where, present};
@@ -119,10 +117,10 @@ fn long_wordings_beside_a_record_take_the_spare_rows() {
 fn no_frame_of_redelivery_speaks_of_one_charge_above_two() {
     let mut app = page_named("Redelivery");
     app.replace_medium(Medium::Page);
-    let schedule = page_schedule(app.lesson_state(), &[app.trace()]);
+    let schedule = app.lesson_state().page_schedule(&[app.trace()]);
 
     let frames = (0..20).map(|step| {
-        show_position(&mut app, Some(schedule.position(schedule.duration() * step / 20)));
+        app.show_position(Some(schedule.position(schedule.duration() * step / 20)));
         screen(&app)
     });
 

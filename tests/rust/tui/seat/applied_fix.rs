@@ -11,8 +11,8 @@ use retryscope_core::internal::advise::{
 };
 use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::app::seat::SeatTemplate;
-use retryscope_screen::internal::screens::challenges::state::Challenges;
+use retryscope_screen::app::seat::SeatTemplate;
+use retryscope_screen::screens::challenges::state::Challenges;
 use serde_json::json;
 
 use super::{PHONES, Phone};

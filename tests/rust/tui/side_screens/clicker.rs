@@ -1,7 +1,7 @@
 //! A speaker who has only a clicker in their hand gets back to the page.
 
 use ratatui::layout::Size;
-use retryscope_screen::internal::app::{App, Screen};
+use retryscope_screen::app::{App, Screen};
 
 use crate::tui::lesson::{each_page, is_question, lesson, page_named};
 use crate::tui::paint::{SIZE, press, press_unchecked, screen, secs};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use regex_lite::Regex;
 use retryscope::trace::{EventKind, Report, Trace};
-use retryscope_screen::internal::app::App;
+use retryscope_screen::app::App;
 
 use super::{LARGE, assert_healthy, assert_statements_hold, each_run_of_lesson, is_right};
 use crate::tui::lesson::page_named;

@@ -4,11 +4,10 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use ratatui::layout::Size;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::keys::Context;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::timed_key;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::keys::Context;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::theme::Appearance;
 
 use crate::tui::lesson::{first_question, lesson, page_named, turn_until};
 use crate::tui::paint::{SIZE, key, press, press_unchecked, screen};
@@ -114,7 +113,7 @@ fn assert_page_keys_lead_back(start: &Start, round: usize) {
             if is_on_talk(&app) || keeps_its_keys(&app) {
                 break;
             }
-            timed_key(&mut app, key(name), Some(PAUSE));
+            app.timed_key(key(name), Some(PAUSE));
             has_asked |= says(&app, "discard your edits");
         }
 
@@ -252,7 +251,7 @@ fn the_message_and_the_help_name_the_page_key_that_returns() {
 /// Presses `PgUp` at a speaker's steady pace, which is too quick to count as a pause.
 fn click_back_steadily(app: &mut App, presses: usize) {
     for _ in 0..presses {
-        timed_key(app, key("PgUp"), Some(Duration::from_millis(400)));
+        app.timed_key(key("PgUp"), Some(Duration::from_millis(400)));
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use insta::assert_snapshot;
 use regex_lite::Regex;
 use retryscope::model::Scenario;
-use retryscope_screen::internal::app::App;
+use retryscope_screen::app::App;
 
 use super::Stage;
 use crate::support::effort;

@@ -7,9 +7,9 @@ use regex_lite::Regex;
 use retryscope::model::{Scenario, TICK, Time};
 use retryscope::trace::world::Activity;
 use retryscope::trace::{EventKind, Snapshot};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::runs::clock::next_stop;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::runs::clock::next_stop;
+use retryscope_screen::theme::Appearance;
 
 use super::Stage;
 use super::reader::Row;

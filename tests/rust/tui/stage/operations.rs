@@ -3,8 +3,8 @@
 use proptest::prelude::*;
 use ratatui::style::Color;
 use retryscope::model::Time;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::theme::{Appearance, StyleRole};
+use retryscope_screen::app::App;
+use retryscope_screen::theme::{Appearance, StyleRole};
 use serde_json::{Value, json};
 
 use crate::support::generators::times;

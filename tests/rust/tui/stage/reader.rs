@@ -3,7 +3,7 @@
 use ratatui::buffer::Buffer;
 use ratatui::style::Modifier;
 use retryscope::model::Time;
-use retryscope_screen::internal::app::App;
+use retryscope_screen::app::App;
 
 use crate::tui::paint::{paint, part_of_row, row, text};
 

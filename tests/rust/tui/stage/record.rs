@@ -3,8 +3,8 @@
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Fault, Time};
 use retryscope::trace::Snapshot;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::Stage;

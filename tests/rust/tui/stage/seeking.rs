@@ -3,9 +3,9 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Position;
 use retryscope::model::Time;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::terminal::Program;
-use retryscope_screen::internal::terminal::runtime::Runtime;
+use retryscope_screen::app::App;
+use retryscope_screen::terminal::Program;
+use retryscope_screen::terminal::runtime::Runtime;
 
 use super::Stage;
 use super::reader::Row;

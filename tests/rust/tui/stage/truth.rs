@@ -8,7 +8,7 @@ use regex_lite::Regex;
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Scenario, Time};
 use retryscope::trace::{EventKind, Trace};
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::theme::Appearance;
 
 use super::Stage;
 use super::motion::stops;

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use retryscope::trace::{EventKind, Message, Payload, Trace};
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::internal::steps::{self, StepKind};
-use retryscope_screen::internal::screens::why::state::Why;
+use retryscope_screen::screens::why::state::Why;
 use serde_json::json;
 
 use super::questions::answer;

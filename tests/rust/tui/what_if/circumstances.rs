@@ -6,9 +6,9 @@ use retryscope::model::{Scenario, Strategy, Text};
 use retryscope::trace::{EventKind, Trace};
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::lesson::state::PageKind;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::state::PageKind;
+use retryscope_screen::theme::Appearance;
 
 use super::ask;
 use crate::tui::lesson::{EXPLORE, each_page, lesson, page_where};

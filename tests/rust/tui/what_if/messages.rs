@@ -2,8 +2,8 @@
 
 use insta::assert_snapshot;
 use retryscope::model::Scenario;
-use retryscope_screen::internal::app::Screen;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::Screen;
+use retryscope_screen::theme::Appearance;
 
 use crate::tui::paint::{self, at_end, open_at, paint, press, press_unchecked, screen, secs, text};
 

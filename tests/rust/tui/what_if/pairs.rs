@@ -2,8 +2,8 @@
 
 use retryscope::model::{Fault, Strategy};
 use retryscope::trace::{EventKind, Message, Payload, Trace};
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::theme::Appearance;
 
 use crate::support::effort::is_thorough;
 use crate::tui::paint::{app, paint, press, press_unchecked, sampled, text, words};

@@ -8,9 +8,9 @@ use retryscope::model::strategy::KeySource;
 use retryscope::model::{Fault, Scenario, Strategy, Time, gallery};
 use retryscope::trace::{Report, Trace};
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::app::{App, Screen};
-use retryscope_screen::internal::lesson::state::PageKind;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::{App, Screen};
+use retryscope_screen::lesson::state::PageKind;
+use retryscope_screen::theme::Appearance;
 
 use super::{ask, select};
 use crate::support::generators::sensible;

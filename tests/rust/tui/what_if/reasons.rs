@@ -7,8 +7,8 @@ use retryscope::model::{AgentId, Scenario};
 use retryscope::trace::{EventKind, Trace};
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::steps::{self, StepKind};
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::theme::Appearance;
 
 use super::questions::answer;
 use super::select;

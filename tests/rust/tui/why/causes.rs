@@ -13,9 +13,8 @@ use retryscope::model::{Fault, Scenario, Strategy, gallery};
 use retryscope::trace::{EventKind, Message, Payload, Refusal, Response, Trace};
 use retryscope_core::internal::assumption::{self, AssumptionKind};
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::app::draw::caption_text;
-use retryscope_screen::internal::screens::why::state::Why;
+use retryscope_screen::app::App;
+use retryscope_screen::screens::why::state::Why;
 
 use super::generated::{finished_run, wrong_runs};
 use crate::support::effort;
@@ -45,7 +44,7 @@ fn the_incidents_and_the_less_usual_runs() {
     let mut text = String::new();
     for (name, scenario) in gallery::cases().map(|(name, case)| (name.to_owned(), case)).chain(presets) {
         let app = at_end(&scenario);
-        writeln!(text, "{name}\n  {}", caption_text(&app).1).unwrap();
+        writeln!(text, "{name}\n  {}", app.caption_text().1).unwrap();
         for (cause, number) in causes(app.trace()).iter().zip(1..) {
             writeln!(text, "  {number} {cause}").unwrap();
         }
@@ -58,7 +57,7 @@ fn the_closing_sentence_counts_the_deliveries() {
     for (copies, times) in [(2, "twice"), (3, "three times"), (100, "a total of 100 times")] {
         let fault = format!(r#"[{{"call": 1, "request": {{"copies": {copies}, "apart": "1s"}}}}]"#);
         let app = at_end(&Scenario::from_json(&format!(r#"{{"strategy": "naive-retry", "fault": {fault}}}"#)).unwrap());
-        assert!(caption_text(&app).1.starts_with(&format!("The network delivered request 1 {times}.")));
+        assert!(app.caption_text().1.starts_with(&format!("The network delivered request 1 {times}.")));
     }
 }
 
@@ -83,7 +82,7 @@ fn the_closing_sentence_explains_every_duplicate() {
         let app =
             at_end(&Scenario::from_json(&format!(r#"{{"strategy": "naive-retry", "fault": [{fault}]}}"#)).unwrap());
         assert_eq!(app.trace().ledger().len(), 3);
-        assert!(caption_text(&app).1.starts_with(closing), "{}", caption_text(&app).1);
+        assert!(app.caption_text().1.starts_with(closing), "{}", app.caption_text().1);
     }
 }
 
@@ -249,7 +248,7 @@ fn assert_crash_is_named(app: &App) {
     if between.any(|event| matches!(event.what, EventKind::HarnessResumed { progress_kept: false, .. }))
         && matches!(other.payload, Payload::Request { copy_of: None, .. })
     {
-        assert!(caption_text(app).1.contains("crashed"), "{}", caption_text(app).1);
+        assert!(app.caption_text().1.contains("crashed"), "{}", app.caption_text().1);
     }
 }
 
@@ -261,14 +260,14 @@ proptest! {
         let mut app = at_end(&scenario);
         let trace = app.trace();
         let why = Why::new(trace, trace.end());
-        let closing = without_last_effect(trace, &caption_text(&app).1);
+        let closing = without_last_effect(trace, &app.caption_text().1);
         prop_assert!(why.links.len() <= 4 && why.links.is_sorted_by_key(|link| link.at), "{:#?}", why.links);
         for sentence in why.links.iter().map(|link| &*link.sentence).chain(closing.split_inclusive(". ").flat_map(|sentence| sentence.split("; also, "))) {
             assert_supported(trace, sentence);
         }
         if trace.ledger().iter().any(|charge| charge.nth > 1) {
             prop_assert!(why.links.len() >= 2, "a duplicate needs a repeat, and a reason why it ran");
-            let names_key = ["Without an idempotency key", "had different keys, so"].iter().any(|words| caption_text(&app).1.contains(words));
+            let names_key = ["Without an idempotency key", "had different keys, so"].iter().any(|words| app.caption_text().1.contains(words));
             prop_assert!(names_key || closing.ends_with(&why.links[why.links.len() - 1].sentence), "{closing}");
         }
         assert_crash_is_named(&app);
@@ -291,7 +290,7 @@ fn a_fault_before_a_repeated_turn_is_a_cause_only_if_the_duplicate_needs_it() {
         let run = run_of(&format!(r#"{{"strategy": {strategy}, "fault": "lost-ack", "whatIf": {what_if}}}"#));
 
         let causes = causes(&run).join(" ");
-        let caption = caption_text(&finished_run(run.spec())).1;
+        let caption = finished_run(run.spec()).caption_text().1;
 
         assert_eq!(causes.contains("Response 1 was lost"), is_cause, "{causes}");
         assert!(!causes.contains("retried") && !caption.contains("retried"), "{causes}\n{caption}");

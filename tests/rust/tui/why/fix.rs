@@ -10,7 +10,6 @@ use retryscope::trace::{Event, EventKind, OutcomeKind, Refusal};
 use retryscope_core::internal::circumstance::Circumstance;
 use retryscope_core::internal::recipe::fix::{self, Changes, StepRole};
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::app::draw::caption_text;
 use serde_json::{Value, json};
 
 use super::generated::{self, finished_run};
@@ -354,6 +353,6 @@ fn a_copy_that_gets_a_conflict_is_not_mistaken_for_its_request() {
 
     let app = finished_run(&Changes::for_run(&incident).spec_with_client_changes());
 
-    let caption = caption_text(&app).1;
+    let caption = app.caption_text().1;
     assert!(caption.contains("Request 1 (copy) got a conflict"), "{caption}");
 }

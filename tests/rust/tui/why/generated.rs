@@ -8,9 +8,9 @@ use retryscope::model::{Contract, Fault, Strategy};
 use retryscope::trace::Trace;
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::theme::Appearance;
+use retryscope_screen::app::App;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};
 
 struct Generator(TestRng);

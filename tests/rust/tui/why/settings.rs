@@ -12,7 +12,7 @@ use retryscope::report::check::CheckResult;
 use retryscope::trace::{OutcomeKind, Trace};
 use retryscope_core::internal::report::{ReportLength, check_advice};
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::screens::why::state::Why;
+use retryscope_screen::screens::why::state::Why;
 use serde_json::{Value, json};
 
 use crate::support::effort;

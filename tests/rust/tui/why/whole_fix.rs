@@ -6,7 +6,7 @@ use retryscope::model::SimDuration;
 use retryscope::trace::Trace;
 use retryscope_core::internal::recipe::fix::{self, Changes, StepRole};
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_screen::internal::screens::why::state::Why;
+use retryscope_screen::screens::why::state::Why;
 use serde_json::{Value, json};
 
 use super::fix::steps_for_agent;

@@ -2,8 +2,8 @@
 
 use regex_lite::Regex;
 use retryscope::export::svg;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::widgets::picture::Picture;
+use retryscope_screen::app::App;
+use retryscope_screen::widgets::picture::Picture;
 
 const SIZE: (u16, u16) = (100, 30);
 /// Like all lengths here, this is in the units of the exported image.

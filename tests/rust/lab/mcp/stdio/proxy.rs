@@ -5,12 +5,11 @@ use std::time::Duration;
 
 use retryscope::cli::input;
 use retryscope::trace::Verdict;
-use retryscope_screen::internal::app::App;
-use retryscope_screen::internal::keys::Action;
-use retryscope_screen::internal::lesson::state::LessonState;
-use retryscope_screen::internal::perform;
-use retryscope_screen::internal::theme::Appearance;
-use retryscope_screen::internal::widgets::picture::Picture;
+use retryscope_screen::app::App;
+use retryscope_screen::keys::Action;
+use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::theme::Appearance;
+use retryscope_screen::widgets::picture::Picture;
 use serde_json::json;
 
 use super::{Lab, TempDir, acme, charge_count, start_proxy};
@@ -77,7 +76,7 @@ fn different_arguments_are_different_tasks() {
         assert_eq!((trace.ledger().len(), trace.knows_ledger()), (2, true));
         assert_eq!(trace.verdict(), if repeated { Verdict::Duplicate } else { Verdict::ExactlyOnce });
         let mut app = App::showing(trace, LessonState::built_in(), Appearance::default());
-        perform(&mut app, Action::End);
+        app.perform(Action::End);
         let screen = Picture::of(&app, (100, 30)).text();
         assert_eq!((screen.contains("2 executions"), screen.contains(" DUP")), (true, repeated), "{screen}");
     }

@@ -3,7 +3,7 @@
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::TestRng;
 use retryscope::lesson::Talk;
-use retryscope_screen::internal::lesson::state::LessonState;
+use retryscope_screen::lesson::state::LessonState;
 use serde_json::{Value, json};
 
 #[derive(Clone, Debug)]
