@@ -53,9 +53,9 @@ pub mod findings {
 }
 
 /// "You are the network": a challenge that is played move by move.
-pub mod game {
+pub(crate) mod game {
     pub(crate) mod actions;
-    pub mod buttons;
+    pub(crate) mod buttons;
     pub(crate) mod state;
     pub(crate) mod view;
     mod words;

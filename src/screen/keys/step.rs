@@ -7,13 +7,13 @@ pub enum StepDirection {
 }
 
 /// The next or previous index in a list of length `len`, wrapping around.
-pub fn wrapping_step(index: usize, len: usize, way: StepDirection) -> usize {
+pub(crate) fn wrapping_step(index: usize, len: usize, way: StepDirection) -> usize {
     let offset = if way == StepDirection::Forward { 1 } else { len.saturating_sub(1) };
     (index + offset).checked_rem(len).unwrap_or(0)
 }
 
 /// The next or previous index in a list of length `len`, stopping at the ends.
-pub fn clamped_step(index: usize, len: usize, way: StepDirection) -> usize {
+pub(crate) fn clamped_step(index: usize, len: usize, way: StepDirection) -> usize {
     match way {
         StepDirection::Forward => (index + 1).min(len.saturating_sub(1)),
         StepDirection::Back => index.saturating_sub(1),

@@ -21,7 +21,7 @@ pub(super) use round_numbers::{beat_of_round, round_number};
 use super::join_address::{AddressChoice, JoinAddress};
 use super::state::{HandoutStatus, LessonState, PageKind, SECOND_ROUND};
 
-pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// A voting backend. It learns the right answer only at the reveal.
 pub trait Ballot: Debug {

@@ -31,7 +31,7 @@ use super::clock;
 use circumstances::GridCircumstances;
 
 use user_specs::UserSpecs;
-pub use user_specs::{named_contracts, own_first};
+pub(crate) use user_specs::named_contracts;
 
 /// A position in the grid, as indices into [`Grid::strategies`] and [`Grid::faults`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -89,7 +89,7 @@ pub struct Grid {
     /// A run that was recorded from a real client. It belongs to no cell.
     pub seen: Option<Arc<Trace>>,
     /// Whether the current run is the recorded one, `seen`.
-    pub shows_seen: bool,
+    pub(crate) shows_seen: bool,
     /// Keeps the user's place in time across a short run, as `[requested, shown]`. A switch at 90 s to a run that ends
     /// at 34 s stores `[90 s, 34 s]`, so that switching back returns to 90 s.
     pub clock: [Time; 2],

@@ -6,7 +6,7 @@ use retryscope_core::model::Time;
 use retryscope_core::trace::Trace;
 pub use retryscope_core::trace::feed::Feed;
 
-pub const POLL_INTERVAL: Duration = Duration::from_millis(50);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 #[derive(Debug)]
 pub struct Live {

@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use parking_lot::{Condvar, Mutex};
 
-pub const POLL_EVERY: Duration = Duration::from_millis(20);
+pub(crate) const POLL_EVERY: Duration = Duration::from_millis(20);
 /// The animated ellipsis gains a dot every half second.
 const POLLS_PER_DOT: usize = 25;
 
@@ -167,7 +167,7 @@ impl<T> Task<T> {
     }
 
     /// An animated ellipsis, for work that cannot measure its progress.
-    pub fn dots(&self) -> &'static str {
+    pub(crate) fn dots(&self) -> &'static str {
         const FRAMES: [&str; 3] = [".", "..", "..."];
         FRAMES[self.polls / POLLS_PER_DOT % FRAMES.len()]
     }

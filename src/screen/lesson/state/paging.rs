@@ -71,7 +71,7 @@ impl LessonState {
 
     /// Turns back to the question from an answer page whose run is still playing, and has not yet revealed the answer.
     /// A user who turned the page without picking an option may still pick one.
-    pub fn back_before_reveal(&mut self) {
+    pub(crate) fn back_before_reveal(&mut self) {
         self.turn_to_previous_page();
         if let Some(poll) = self.question_page_poll_mut() {
             poll.is_closed = poll.picked.is_some();

@@ -196,7 +196,7 @@ impl LessonState {
     }
 
     /// Adds (`Forward`) or removes (`Back`) one raised hand for the option under the cursor.
-    pub fn count_hand(&mut self, way: StepDirection) {
+    pub(crate) fn count_hand(&mut self, way: StepDirection) {
         if !self.has_voting_audience() {
             return;
         }
@@ -212,7 +212,7 @@ impl LessonState {
 
     /// Copies in the phone votes. `votes_of` receives the beat index, the round and the number of options, and returns
     /// the votes for each option.
-    pub fn take_votes(&mut self, votes_of: impl Fn(usize, usize, usize) -> Vec<u16>) {
+    pub(crate) fn take_votes(&mut self, votes_of: impl Fn(usize, usize, usize) -> Vec<u16>) {
         for (beat, poll) in self.polls.iter_mut().enumerate() {
             for round in [FIRST_ROUND, SECOND_ROUND] {
                 let votes_by_option = votes_of(beat, round, poll.votes.len());
@@ -229,7 +229,7 @@ impl LessonState {
     }
 
     /// Switches between the two rounds. Hides the votes and the cursor, so that they do not bias the second round.
-    pub fn switch_round(&mut self) {
+    pub(crate) fn switch_round(&mut self) {
         let poll = self.poll_mut();
         poll.is_shown = false;
         poll.choice = None;

@@ -39,7 +39,7 @@ impl Grid {
     ///
     /// For example, the user opens a scenario with the contract "mine", and selects a service that ignores keys. The
     /// grid's `base` scenario then has the selected contract, but "mine" stays first in the list, to be selected again.
-    pub fn contracts(&self) -> Vec<Contract> {
+    pub(crate) fn contracts(&self) -> Vec<Contract> {
         let [opened, edited] = self.user_specs.scenarios();
         let presets = named_contracts(&edited.contract);
         let edited_and_presets = own_first(&edited.contract, presets);
@@ -47,7 +47,7 @@ impl Grid {
     }
 
     /// The index of the current contract in [`Self::contracts`].
-    pub fn contract_index(&self) -> usize {
+    pub(crate) fn contract_index(&self) -> usize {
         self.contracts().iter().position(|contract| *contract == self.base.contract).unwrap_or(0)
     }
 
@@ -59,12 +59,12 @@ impl Grid {
 
 /// The preset contracts. A contract also lists the effects that exist before the run, and each preset takes that list
 /// from `own`.
-pub fn named_contracts(own: &Contract) -> Vec<Contract> {
+pub(crate) fn named_contracts(own: &Contract) -> Vec<Contract> {
     Contract::all().into_iter().map(|named| Contract { ledger: own.ledger.clone(), ..named }).collect()
 }
 
 /// Moves or inserts `own` at the front.
-pub fn own_first<T: Clone + PartialEq>(own: &T, mut all: Vec<T>) -> Vec<T> {
+pub(crate) fn own_first<T: Clone + PartialEq>(own: &T, mut all: Vec<T>) -> Vec<T> {
     all.retain(|one| one != own);
     all.insert(0, own.clone());
     all

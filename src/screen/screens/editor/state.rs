@@ -114,7 +114,7 @@ impl Edit {
     }
 
     /// Moves to the next or previous top-level section, wrapping around.
-    pub fn move_to_part(&mut self, way: StepDirection) {
+    pub(crate) fn move_to_part(&mut self, way: StepDirection) {
         let cursor = self.cursor;
         let mut sections = (0..self.rows.len()).filter(|row| self.rows[*row].depth == 0);
         let section = match way {
@@ -151,7 +151,7 @@ impl Edit {
     }
 
     /// Starts text input with the current value, unless that is an object. Typing replaces it, and Backspace edits it.
-    pub fn start_typing(&mut self) {
+    pub(crate) fn start_typing(&mut self) {
         self.typed = Some(match self.selected_row().value_or_default() {
             None | Some(Value::Object(_)) => String::new(),
             Some(value) => shown(value),

@@ -52,6 +52,6 @@ pub(crate) struct FindingListState {
     pub entries: Vec<FindingEntry>,
     pub selected: usize,
     /// The first visible detail of the selected finding.
-    pub first_visible_detail: usize,
+    pub(crate) first_visible_detail: usize,
     pub appearance: Appearance,
 }

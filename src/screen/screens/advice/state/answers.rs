@@ -17,7 +17,7 @@ const TYPED_RETENTION_BYTES_MAX: usize = 12;
 
 impl AdviceState {
     /// Selects the next or previous valid answer to the current question.
-    pub fn cycle_answer(&mut self, direction: StepDirection) {
+    pub(crate) fn cycle_answer(&mut self, direction: StepDirection) {
         let question = self.question();
         let count = question.answers.len();
         let current = answer_index_in(question, &self.run_from_answers);
@@ -57,7 +57,7 @@ impl AdviceState {
     }
 
     /// Replaces the answers about the service with those of the next or previous preset contract.
-    pub fn cycle_contract(&mut self, direction: StepDirection) {
+    pub(crate) fn cycle_contract(&mut self, direction: StepDirection) {
         let contract = &self.run_from_answers.settings().contract;
         let presets = named_contracts(contract);
         let current = presets.iter().position(|preset| preset.name == contract.name);

@@ -111,7 +111,7 @@ impl AdviceState {
     }
 
     /// The advice including its fix, once the search has ended.
-    pub fn completed_advice(&self) -> Option<&Advice> {
+    pub(crate) fn completed_advice(&self) -> Option<&Advice> {
         if !self.is_fix_requested() || !self.search().has_worker_finished() {
             return None;
         }
@@ -119,7 +119,7 @@ impl AdviceState {
     }
 
     /// Makes the background search look for a fix. If the questions are on screen, this also opens the Advice page.
-    pub fn request_fix(&mut self) {
+    pub(crate) fn request_fix(&mut self) {
         // Asking for a fix confirms the prefilled answers about the client.
         self.has_described_client = true;
         if self.page == Page::Questions {

@@ -146,7 +146,7 @@ impl Challenges {
     ///
     /// The app never has a hint on screen and a dismissed hint at once. But a caller of the library can set
     /// `open.hints`, and then the later of the two hints counts.
-    pub fn next_hint(&mut self) {
+    pub(crate) fn next_hint(&mut self) {
         let hint_count = self.selected_challenge().hints.len();
         let Some(open) = &mut self.open else { return };
         open.judged = None;
@@ -191,7 +191,7 @@ impl Challenges {
     /// Grades the run that an edit has produced, such as a run with a new fault. Returns whether progress needs saving.
     ///
     /// In a fix-it challenge, an edit only clears the previous grade, because a fix has to be submitted.
-    pub fn grade_run(&mut self, trace: &Trace) -> bool {
+    pub(crate) fn grade_run(&mut self, trace: &Trace) -> bool {
         self.grading.cancel_submission();
         self.failure_outside_level_rules = None;
 
@@ -218,7 +218,7 @@ impl Challenges {
 
     /// Records a grade, or clears the previous grade if given `None`. Returns whether progress improved and needs
     /// saving.
-    pub fn record_grade(&mut self, grade: Option<Grade>) -> bool {
+    pub(crate) fn record_grade(&mut self, grade: Option<Grade>) -> bool {
         let Some(open) = &mut self.open else { return false };
         open.judged = grade;
         let Some(&Grade { at_par, .. }) = open.winning_grade() else { return false };

@@ -59,7 +59,7 @@ impl Default for HeatMap {
 
 impl HeatMap {
     /// The number of map rows in one terminal row.
-    pub fn per_row(&self, appearance: Appearance) -> usize {
+    pub(crate) fn per_row(&self, appearance: Appearance) -> usize {
         if self.fine && !appearance.lacks_colours_or_unicode() { 2 } else { 1 }
     }
 

@@ -18,9 +18,9 @@ const Y_AXIS_COLUMNS: u16 = 9;
 pub(crate) struct MapAreas {
     /// The headline, and below it the names of the axes.
     pub headline: Rect,
-    pub y_axis: Rect,
+    pub(crate) y_axis: Rect,
     pub cells: Rect,
-    pub x_axis: Rect,
+    pub(crate) x_axis: Rect,
     /// Describes the cell under the cursor.
     pub description: Rect,
     pub legend: Rect,

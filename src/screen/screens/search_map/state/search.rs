@@ -103,7 +103,7 @@ struct Inputs {
 
 impl Search {
     /// The label and the forbidden outcomes.
-    pub const fn forbids(&self) -> (&'static str, &'static [Forbid]) {
+    pub(crate) const fn forbids(&self) -> (&'static str, &'static [Forbid]) {
         FORBIDDEN[self.forbidden]
     }
 
