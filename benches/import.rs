@@ -9,7 +9,7 @@ use std::io::{BufWriter, Write as _};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use retryscope::import::Importer;
+use retryscope_tools::import::Importer;
 use serde_json::{Value, json};
 
 const SPANS_PER_BATCH: usize = 500;

@@ -17,13 +17,13 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::{TokioIo, TokioTimer};
-use retryscope::evidence::{self, Counting, Identity, Ledger, Outcome};
-use retryscope::lab::Lab;
-use retryscope::lab::engine::Setup;
-use retryscope::lab::options::Options;
-use retryscope::lab::upstream::{Pattern, Upstream};
 use retryscope::model::scenario::Network;
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy};
+use retryscope_tools::evidence::{self, Counting, Identity, Ledger, Outcome};
+use retryscope_tools::lab::Lab;
+use retryscope_tools::lab::engine::Setup;
+use retryscope_tools::lab::options::Options;
+use retryscope_tools::lab::upstream::{Pattern, Upstream};
 
 const CLIENTS: usize = 16;
 const ROUND: Duration = Duration::from_secs(2);
@@ -42,7 +42,7 @@ fn main() {
     for _ in 0..ROUNDS {
         // Alternate, so that other load on the machine affects both.
         of_bare.push(throughput(bare));
-        of_lab.push(throughput(Lab::open_with(any_port(), setup(), None, Options::default()).expect("a port").address));
+        of_lab.push(throughput(Lab::open(any_port(), setup(), None, Options::default()).expect("a port").address));
     }
     let bare_rate = median(&mut of_bare);
     let lab_rate = median(&mut of_lab);
@@ -51,13 +51,8 @@ fn main() {
     let upstream = |pattern: &str| {
         let struck = vec![pattern.parse::<Pattern>().expect("a pattern")];
         let address = format!("http://{bare}").parse().expect("an address");
-        Lab::open_with(
-            any_port(),
-            setup(),
-            Some(Upstream { address, struck, count: None, key: None }),
-            Options::default(),
-        )
-        .expect("a port")
+        Lab::open(any_port(), setup(), Some(Upstream { address, struck, count: None, key: None }), Options::default())
+            .expect("a port")
     };
     let matched = upstream("POST /charges");
     let passing = upstream("POST /nothing");

@@ -20,13 +20,13 @@ pub(crate) mod autosave;
 mod ballot;
 mod ending;
 mod gate;
-pub(crate) mod handout;
+pub mod handout;
 mod page;
-pub(crate) mod quiz;
+pub mod quiz;
 mod routes;
-pub(crate) mod seats;
+pub mod seats;
 mod server;
-pub(crate) mod workshop;
+pub mod workshop;
 
 use std::io;
 use std::net::{SocketAddr, TcpListener};

@@ -7,7 +7,7 @@ use clap::error::{ContextValue, Error, ErrorKind};
 use clap::{ArgMatches, Command};
 use retryscope_core::model::text::{Text, fit, is_hidden};
 
-use super::tools::mask_secrets;
+use super::tools::mask_text;
 
 /// The longest part of an argument that an error quotes, in columns.
 const QUOTE_COLUMNS: usize = 60;
@@ -44,7 +44,7 @@ fn subcommand_word(args: &[OsString]) -> Option<&OsString> {
 
 /// Masks secrets and escapes control characters in the arguments that clap quotes, and shortens them.
 fn sanitize(mut error: Error) -> Error {
-    let quote = |raw: &str| fit(&Text::new(&mask_secrets(raw)), QUOTE_COLUMNS, "...");
+    let quote = |raw: &str| fit(&Text::new(&mask_text(raw)), QUOTE_COLUMNS, "...");
     let quotes: Vec<_> = error.context().map(|(kind, value)| (kind, value.clone())).collect();
     for (kind, value) in quotes {
         let value = match value {

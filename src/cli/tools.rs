@@ -5,5 +5,5 @@ pub mod import;
 pub mod lab;
 pub(super) mod probe;
 
-pub(super) use retryscope_tools::internal::mask_secrets;
+pub(super) use retryscope_tools::evidence::secrets::mask_text;
 pub(super) use retryscope_tools::lab::faults::names as lab_fault_names;

@@ -12,7 +12,6 @@ use crossterm::event::{self, Event, KeyCode, KeyEvent, KeyEventKind, KeyModifier
 
 /// Input from the user, or the terminal's reply to [`queries`].
 #[derive(Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum InputEvent {
     /// A key was pressed or repeated.
     Key(KeyEvent),

@@ -14,15 +14,13 @@
 
 pub mod input;
 pub mod interfaces;
-#[doc(hidden)]
-pub mod internal;
 #[cfg(unix)]
 mod unix;
 #[cfg(windows)]
 mod windows;
 
 #[cfg(unix)]
-pub use unix::{files, ipc, net, process, signals, terminal};
+pub use unix::{decode::decode_input, files, ipc, net, process, signals, terminal};
 #[cfg(windows)]
 pub use windows::{files, ipc, net, process, signals, terminal};
 
@@ -31,7 +29,6 @@ pub const SIGHUP: i32 = 1;
 
 /// A request from the operating system or from another process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Signal {
     /// The terminal was resized.
     Resize,

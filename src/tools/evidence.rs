@@ -35,7 +35,7 @@ pub mod payload;
 pub(crate) mod reader;
 mod response;
 pub(crate) mod route_objects;
-pub(crate) mod secrets;
+pub mod secrets;
 pub(crate) mod spelling;
 mod tasks;
 pub(crate) mod values;

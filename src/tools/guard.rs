@@ -60,11 +60,11 @@ mod store;
 mod tools;
 
 pub use error::Error;
-pub(crate) use error::journal_option;
+pub use error::journal_option;
 pub use journal::journal_path;
 pub use options::Options;
 pub(crate) use output_schema::pattern::Pattern;
 pub use proxy::serve;
 pub use record::Resolution;
-pub(crate) use review::WAIT_BEFORE_CHECK;
+pub use review::WAIT_BEFORE_CHECK;
 pub use review::{UnresolvedCall, resolve_all, unresolved};

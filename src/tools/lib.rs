@@ -1,4 +1,4 @@
-//! The four tools of retryscope, which deal with real systems. Use them through the `retryscope` crate.
+//! The four tools of retryscope, which deal with real systems.
 //!
 //! - [`evidence`]: the pure rules that group requests into tasks and count their effects.
 //! - `process`, `http` and `mcp`: child processes and the two protocols.
@@ -7,16 +7,16 @@
 //! - [`lab`]: a mock API and a reverse proxy that inject faults into a real client's requests.
 //! - [`probe`]: tests how a real service handles idempotency keys.
 //! - [`guard`]: an MCP proxy that keeps an agent's retries from repeating a write.
+//! - [`parsers`]: entry points to the private parsers, for the fuzz targets.
 
 mod count;
 pub mod evidence;
 pub mod guard;
-mod http;
+pub mod http;
 pub mod import;
-#[doc(hidden)]
-pub mod internal;
 pub mod lab;
 mod mcp;
+pub mod parsers;
 pub mod probe;
 mod process;
 

@@ -69,7 +69,7 @@ impl Probe {
     }
 
     /// Runs the checks, and calls `progress` many times a second, with an estimate of the time left.
-    pub fn run_with_progress(&self, mut progress: impl FnMut(Progress), stop: &AtomicBool) -> Result<Report, Error> {
+    pub fn run(&self, mut progress: impl FnMut(Progress), stop: &AtomicBool) -> Result<Report, Error> {
         let tracker = ProgressTracker::new(&mut progress);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Error::Runtime)?;
 

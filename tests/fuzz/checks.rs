@@ -3,7 +3,7 @@
 
 use retryscope_core::model::text::is_hidden;
 use retryscope_core::model::{Scenario, json};
-use retryscope_tools::internal::parsers;
+use retryscope_tools::parsers;
 use serde_json::Value;
 
 /// Allows for error messages, and for tables that are built on first use.
@@ -59,7 +59,7 @@ fn shell(input: &[u8]) {
 fn keys(input: &[u8]) {
     use retryscope_platform::input::InputEvent;
 
-    let events = retryscope_platform::internal::decode_input(input);
+    let events = retryscope_platform::decode_input(input);
     assert!(events.len() <= input.len(), "more events than bytes");
     for event in events {
         if let InputEvent::Key(key) = event {

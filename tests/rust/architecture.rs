@@ -252,7 +252,9 @@ fn is_in_tools(path: &Path) -> bool {
 /// The core, the screens and `io` do not depend on the tools' crate at all.
 #[test]
 fn the_root_crate_reaches_the_tools_only_through_their_commands() {
-    for source in ["use crate::lab::save;", "use retryscope_tools::internal::mask_secrets;", "super::import::run()"] {
+    for source in
+        ["use crate::lab::save;", "use retryscope_tools::evidence::secrets::mask_text;", "super::import::run()"]
+    {
         assert!(used_paths(source, Path::new("cli/quiz")).iter().any(|path| is_in_tools(path)), "{source}");
     }
 

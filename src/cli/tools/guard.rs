@@ -9,8 +9,7 @@ use clap::{Args, Subcommand};
 use retryscope_core::model::Text;
 use retryscope_core::model::text::fit;
 use retryscope_core::report::json;
-use retryscope_tools::guard::{self, Options, Resolution, UnresolvedCall};
-use retryscope_tools::internal::{GUARD_WAIT_BEFORE_CHECK, guard_journal_option};
+use retryscope_tools::guard::{self, Options, Resolution, UnresolvedCall, WAIT_BEFORE_CHECK, journal_option};
 use serde::Serialize;
 
 use crate::cli::input;
@@ -115,11 +114,11 @@ fn list(journal: &Path, is_default_journal: bool, format: Format) -> Result<Stri
     }
     let mut text: String = calls.iter().map(describe).collect();
     // Every journal numbers its calls from 1, so without the option, the command could resolve another journal's call.
-    let option = if is_default_journal { String::new() } else { format!(" {}", guard_journal_option(journal)) };
+    let option = if is_default_journal { String::new() } else { format!(" {}", journal_option(journal)) };
     _ = writeln!(
         text,
         "Stop the agent if it is still running, and list the calls again.\n\
-         Then {GUARD_WAIT_BEFORE_CHECK}, and look.\n\
+         Then {WAIT_BEFORE_CHECK}, and look.\n\
          For each call, record whether it took effect: retryscope guard resolve ID...{option} --applied|--not-applied"
     );
     Ok(text)

@@ -21,12 +21,11 @@ use retryscope_core::model::scenario::Expect;
 use retryscope_core::model::text::cause;
 use retryscope_core::model::{SimDuration, Text};
 use retryscope_core::report::json;
-use retryscope_tools::internal::lab::{client_start_error, root_certificate};
 use retryscope_tools::lab::Lab;
-use retryscope_tools::lab::child::Output;
 use retryscope_tools::lab::engine::Setup;
 use retryscope_tools::lab::event_log::EventLog;
 use retryscope_tools::lab::save::RecordFile;
+use retryscope_tools::lab::session::child::Output;
 use retryscope_tools::lab::session::{Session, SessionOptions, Signals, follow};
 use retryscope_tools::lab::summary::RunSummary;
 use serde_json::json;
@@ -71,7 +70,7 @@ fn listen(options: &LabOptions, setup: Setup) -> Result<Lab, String> {
         _ = writeln!(stderr(), "warning: other machines can reach {ip}, and the lab has no authentication");
     }
     let address = SocketAddr::new(ip, options.port);
-    Lab::open_with(address, setup, options.upstream()?, options.engine_options()?).map_err(|error| {
+    Lab::open(address, setup, options.upstream()?, options.engine_options()?).map_err(|error| {
         let reason = match error.kind() {
             // The proxy or HTTPS could not be set up, as with an unusable CA file. The address is not the problem.
             ErrorKind::InvalidData => return error.to_string(),
@@ -86,7 +85,7 @@ fn listen(options: &LabOptions, setup: Setup) -> Result<Lab, String> {
 
 /// The file that a client must trust under `--https`.
 fn root_certificate_path(lab: &Lab) -> Option<String> {
-    root_certificate(lab).map(|path| path.to_string_lossy().into_owned())
+    lab.root_certificate().map(|path| path.to_string_lossy().into_owned())
 }
 
 fn root_certificate_line(path: &str) -> String {
@@ -106,7 +105,7 @@ fn show_single_run(options: &LabOptions, lab: &Lab, setup: Setup) -> Result<u8, 
     let mut summary = run_printing_events(options, lab, signals, setup, record)?;
 
     // If the client could not start, a text summary has nothing to say. With JSON, the summary precedes the error.
-    if !is_json && let Some(error) = client_start_error(&lab.engine) {
+    if !is_json && let Some(error) = lab.engine.client_start_error() {
         return Err(error.into());
     }
 

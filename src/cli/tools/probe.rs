@@ -73,7 +73,7 @@ pub(in crate::cli) fn run(args: &ProbeArgs) -> Result<u8, Failure> {
     let stop = interrupt::flag()?;
     print_status(&probe.announcement());
     let mut display = ProgressDisplay::new(args.format);
-    let result = probe.run_with_progress(|progress| display.show(progress), &stop);
+    let result = probe.run(|progress| display.show(progress), &stop);
     display.clear();
     let report = match result {
         Ok(report) => report,

@@ -26,7 +26,6 @@ pub enum Source {
 /// A reason why the evidence allows more than one verdict. Its message names the remedy.
 #[derive(Clone, Copy, Debug, Display, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Doubt {
     #[strum(to_string = "The responses do not show how many writes happened. Pass --count, --count-command or, for \
         MCP, --count-tool.")]
@@ -89,7 +88,6 @@ pub enum Doubt {
 
 /// An assumption or explanation that leaves the verdict known.
 #[derive(Clone, Copy, Debug, Display, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Remark {
     #[strum(to_string = "The service replayed a response from before this run. The earlier effect is counted.")]
     EarlierEffect,
@@ -149,7 +147,6 @@ pub(crate) struct SideRequestSigns {
 
 /// The evidence about a whole run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Assessment {
     /// The worst verdict of any task. `None` if it is unknown.
     pub verdict: Option<Verdict>,

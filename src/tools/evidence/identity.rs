@@ -123,9 +123,8 @@ impl Identity {
         Self { key: key.map(Fingerprint::of).or(self.key), ..self }
     }
 
-    /// Sets the operation ID, such as an order number, if one is given. The method's name is released, and stays for
-    /// compatibility.
-    pub fn with_name(self, operation_id: Option<&str>) -> Self {
+    /// Sets the operation ID, such as an order number, if one is given.
+    pub fn with_operation_id(self, operation_id: Option<&str>) -> Self {
         Self {
             operation_id: operation_id.map(|id| OperationId::Explicit(Fingerprint::of(id))).or(self.operation_id),
             ..self

@@ -91,7 +91,6 @@ type TaskId = usize;
 
 /// An effect that has been attributed to a delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Effect {
     pub delivery: DeliveryId,
     /// Whether an earlier request, in this run or another, caused the effect. This delivery then only revealed the

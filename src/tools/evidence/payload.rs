@@ -92,7 +92,6 @@ fn escaped_code_unit(json: &str, start: usize) -> Option<u16> {
 
 /// A payload's fingerprints, from the strictest to the most tolerant. All ignore field order and idempotency keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Fingerprints {
     pub exact: Fingerprint,
     /// Also ignores volatile fields, which change with each attempt, such as `timestamp`.

@@ -22,6 +22,9 @@ mod shapes;
 
 use std::collections::HashMap;
 
+use retryscope_core::model::json::unquoted_text;
+use serde_json::Value;
+
 pub(crate) use self::declared::DeclaredSecrets;
 use self::echoes::KnownSecrets;
 pub(crate) use self::names::is_secret;
@@ -53,10 +56,17 @@ enum Mode {
     Strict(DeclaredSecrets),
 }
 
-pub(crate) fn mask_text(text: &str) -> String {
+pub fn mask_text(text: &str) -> String {
     let mut text = text.to_owned();
     Masker::default().mask(|pass| pass.mask_text(&mut text));
     text
+}
+
+/// A command line without its secrets.
+pub fn mask_command(words: Vec<String>) -> Vec<String> {
+    let mut words = Value::from(words);
+    Masker::default().mask(|pass| pass.mask_json(&mut words));
+    words.as_array().into_iter().flatten().map(unquoted_text).collect()
 }
 
 /// Whether a value is a placeholder such as `[REDACTED]`, `<filtered>` or `****`.

@@ -70,7 +70,7 @@ pub(super) fn printable_path(path: &Path) -> Text {
 }
 
 /// The option that selects a journal in a suggested command, quoted for the shell.
-pub(crate) fn journal_option(journal: &Path) -> String {
+pub fn journal_option(journal: &Path) -> String {
     let path = printable_path(journal);
     let is_shell_safe = path.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c));
     let path = if is_shell_safe { path.to_string() } else { retryscope_platform::process::quoted(&path) };

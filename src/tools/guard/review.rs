@@ -20,7 +20,7 @@ use crate::evidence::secrets::Masker;
 use crate::mcp::message::Message;
 
 /// A person who looks too early finds nothing, and lets a second write through.
-pub(crate) const WAIT_BEFORE_CHECK: &str = "wait for slow requests and for the service's search to catch up";
+pub const WAIT_BEFORE_CHECK: &str = "wait for slow requests and for the service's search to catch up";
 
 /// The guard refuses a request that is nested more deeply, so this depth reads any stored call.
 const JSON_DEPTH_MAX: usize = 128;
@@ -28,7 +28,6 @@ const JSON_DEPTH_MAX: usize = 128;
 /// A call whose outcome the client does not know, with its secrets masked.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct UnresolvedCall {
     pub id: String,
     /// `unknown`, `running`, or `unseen` for a result that the client has not seen.

@@ -25,8 +25,8 @@ tokio::task_local! {
 
 /// Breaks off the response to one request. Clones share their state.
 ///
-/// The server gives each handler one as a task-local value, because the functions between the handler and the code
-/// that injects faults are public API, and cannot take another argument.
+/// The server gives each handler one as a task-local value, so that the functions between the handler and the code that
+/// injects faults need no further argument.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ResponseBreaker(Arc<AtomicBool>);
 

@@ -22,7 +22,6 @@ use crate::evidence::Source;
 /// How much was read, and how many tasks have each verdict.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Summary {
     pub files: usize,
     /// The files that are agent transcripts.
@@ -55,17 +54,17 @@ pub struct Summary {
     /// How often a call reached a limit, and was not examined in full.
     pub(super) limits_reached: usize,
     /// Pairs of writes that may be one operation, although they give no finding.
-    pub(crate) doubts: usize,
+    pub doubts: usize,
     /// Calls that are in no finding, and whose outcome the logs do not settle.
-    pub(crate) open_calls: usize,
+    pub open_calls: usize,
     /// The open calls that a later call may have repeated.
     #[serde(skip)]
-    pub(crate) possibly_repeated_open_calls: usize,
+    pub possibly_repeated_open_calls: usize,
     /// Whether only an idempotency key rules out a second effect of some task.
     pub(super) trusts_keys: bool,
     /// The JSON report lists these in `errors`.
     #[serde(skip)]
-    pub(crate) unreadable_files: usize,
+    pub unreadable_files: usize,
     /// Files in a directory that are empty or not logs.
     pub skipped_files: usize,
 }
@@ -121,7 +120,6 @@ impl TrustedErrors {
 
 /// The verdicts on all tasks in a set of logs.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Analysis {
     /// The worst first. If they do not all fit in memory, a warning says so, and only the summary counts the rest.
     pub findings: Vec<Finding>,
@@ -129,7 +127,7 @@ pub struct Analysis {
     /// Parts of the logs that were ignored. Safe to print.
     pub warnings: Vec<Text>,
     pub(super) doubts: Vec<Doubt>,
-    pub(crate) open_calls: Vec<OpenCall>,
+    pub open_calls: Vec<OpenCall>,
     pub(super) trusted_errors: TrustedErrors,
     /// The task of each finding, in the same order.
     finding_tasks: Vec<Task>,
@@ -142,7 +140,6 @@ pub struct Analysis {
 
 /// One task as a run.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct ImportedRun {
     /// The run to show. If the lab or the simulator saved the file, this is the whole saved run.
     pub trace: Trace,
@@ -162,10 +159,11 @@ impl Analysis {
         self.shown_task(index).map(|task| self.run_of(task))
     }
 
-    pub(crate) fn run_of_open_call(&self, open: &OpenCall) -> ImportedRun {
-        let mut task = open.task.clone();
+    /// The run of the open call at `index`.
+    pub fn run_of_open_call(&self, index: usize) -> Option<ImportedRun> {
+        let mut task = self.open_calls.get(index)?.task.clone();
         prepare::for_display(&mut task);
-        self.run_of(&task)
+        Some(self.run_of(&task))
     }
 
     fn run_of(&self, task: &Task) -> ImportedRun {
@@ -201,7 +199,7 @@ impl Analysis {
         })
     }
 
-    pub(crate) fn doubts_as_json(&self) -> serde_json::Value {
+    pub fn doubts_as_json(&self) -> serde_json::Value {
         serde_json::json!(self.doubts)
     }
 

@@ -13,7 +13,6 @@ pub const FILE_BYTES_MAX: u64 = 4 << 30;
 
 /// Why a file cannot be imported. The message does not include the file's name.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum ImportError {
     Io(io::Error),
     /// Invalid JSON or an invalid value, with its position.

@@ -30,7 +30,6 @@ pub(super) const TOOL_NAME_WIDTH_MAX: usize = 200;
 /// The least severe first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::Display)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum FindingKind {
     /// The client saw or reported a success, but the task had no effect.
     #[strum(to_string = "missing effect")]
@@ -45,7 +44,6 @@ pub enum FindingKind {
 /// How the idempotency key behaved across a task's calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, strum::Display)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum KeyBehavior {
     #[strum(to_string = "no key")]
     None,
@@ -62,7 +60,6 @@ pub enum KeyBehavior {
 /// A duplicate, a possible duplicate or a missing effect. All its text is safe to print.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Finding {
     pub kind: FindingKind,
     pub file: Text,
@@ -103,7 +100,6 @@ pub struct Finding {
 }
 
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct FindingCall {
     pub line: Option<usize>,
     pub key: Option<Text>,
@@ -120,7 +116,6 @@ pub struct FindingCall {
 
 /// An argument that differs between a call and the one before it. A long value is cut to the part that differs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct ChangedArgument {
     pub path: Text,
     pub before: Option<Text>,

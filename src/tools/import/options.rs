@@ -30,7 +30,6 @@ pub struct Selection {
 
 /// All options of an import. The default relies on conventions alone.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Options {
     pub selection: Selection,
     /// The attribute or argument whose value identifies a task, such as `order.id`.

@@ -32,7 +32,6 @@ const UNSEEN_EFFECT_ADVICE: &str = "To settle an unknown outcome, look for a sec
 
 /// One labelled line of a finding's description. Safe to print.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Detail {
     pub label: String,
     pub text: String,

@@ -1,6 +1,6 @@
 //! A lab's settings, as plain data.
 
-pub(crate) mod contract;
+pub mod contract;
 pub mod faults;
 pub(super) mod mcp;
 pub mod options;

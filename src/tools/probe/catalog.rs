@@ -48,7 +48,6 @@ pub(super) const LOCKED_RETRIES_MAX: usize = 6;
 // `describe_requests` below says what each check sends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Display, ValueEnum, VariantArray)]
 #[strum(serialize_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Check {
     Replay,
     Concurrent,

@@ -4,7 +4,6 @@ use std::{fmt, io};
 
 /// Why a probe could not run. Messages contain no credentials.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum Error {
     /// An option has an unusable value.
     Invalid { option: &'static str, problem: String },

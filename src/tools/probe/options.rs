@@ -20,7 +20,6 @@ const MCP: &str = "MCP tools";
 #[derive(Args, Clone, Debug, Default)]
 #[group(id = "probe-options")]
 #[command(group = clap::ArgGroup::new("counter").args(["count", "count_command", "count_tool"]))]
-#[non_exhaustive]
 pub struct Options {
     /// Endpoint to test
     #[arg(required_unless_present = "server", default_value = "", hide_default_value = true)]

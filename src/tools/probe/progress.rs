@@ -14,7 +14,6 @@ const FINAL_IDLE_TIME: Duration = Duration::from_secs(1);
 
 /// The state of a running probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Progress {
     /// The running check.
     pub check: Check,

@@ -21,7 +21,6 @@ use super::trial::Trial;
 
 /// An output format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-#[non_exhaustive]
 pub enum Format {
     Text,
     Json,

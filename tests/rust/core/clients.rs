@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use retryscope::lab::{faults, scale};
 use retryscope::model::Scenario;
 use retryscope::model::number::counted;
 use retryscope::sim::simulate;
 use retryscope::trace::{Payload, Trace};
+use retryscope_tools::lab::{faults, scale};
 use serde_json::{Value, json};
 
 /// Formats a run as `tests/external/clients/table.py` does.

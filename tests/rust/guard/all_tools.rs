@@ -4,7 +4,7 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Command, Stdio};
 use std::{fs, thread};
 
-use retryscope::evidence::{Outcome, Response};
+use retryscope_tools::evidence::{Outcome, Response};
 use serde_json::{Value, json};
 
 use crate::guard::harness::{Setup, failure, mail, success};

@@ -1,6 +1,6 @@
 //! Codex rollouts: the calls that scripts make, and the prompts that nobody typed.
 
-use retryscope::import::{Importer, Options};
+use retryscope_tools::import::{Importer, Options};
 use serde_json::{Value, json};
 
 use crate::import::harness::{analyze, tally};

@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::path::Path;
 
-use retryscope::import::FILE_BYTES_MAX;
+use retryscope_tools::import::FILE_BYTES_MAX;
 use serde_json::{Value, json};
 
 use crate::import::harness::{

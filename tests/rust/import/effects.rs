@@ -1,7 +1,7 @@
 //! How many effects the spans of a task show.
 
-use retryscope::evidence::Source;
-use retryscope::import::FindingKind;
+use retryscope_tools::evidence::Source;
+use retryscope_tools::import::FindingKind;
 use serde_json::json;
 
 use crate::import::harness::{analyze, analyze_with, assert_contains, tally, text, verdicts};

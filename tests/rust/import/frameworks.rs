@@ -1,6 +1,6 @@
 //! The spans that real SDKs and agent frameworks wrote. `tests/external/logs` has the programs.
 
-use retryscope::import::{Finding, FindingKind, KeyBehavior};
+use retryscope_tools::import::{Finding, FindingKind, KeyBehavior};
 use serde_json::json;
 
 use crate::import::harness::{

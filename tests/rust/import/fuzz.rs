@@ -4,8 +4,8 @@ use std::sync::LazyLock;
 
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
-use retryscope::import::Importer;
 use retryscope::trace::record::{Reader, to_text};
+use retryscope_tools::import::Importer;
 use serde_json::{Value, json};
 
 use crate::import::formats::zipkin;

@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use retryscope::import::{Analysis, Importer, Options};
+use retryscope_tools::import::{Analysis, Importer, Options};
 use serde_json::{Value, json};
 
 use crate::support;

@@ -1,6 +1,6 @@
 //! Which spans are attempts at the same task.
 
-use retryscope::evidence::Source;
+use retryscope_tools::evidence::Source;
 use serde_json::json;
 
 use crate::import::harness::{analyze, analyze_with, assert_contains, tally, text, verdicts};

@@ -1,6 +1,6 @@
 //! A result without its call keeps `--check` from passing, unless the log explains it.
 
-use retryscope::import::{Analysis, Importer, Options};
+use retryscope_tools::import::{Analysis, Importer, Options};
 use serde_json::{Value, json};
 
 use crate::import::harness::{analyze, assert_contains, retryscope};

@@ -2,7 +2,7 @@
 
 use proptest::prelude::*;
 use proptest::sample::select;
-use retryscope::import::Analysis;
+use retryscope_tools::import::Analysis;
 use serde_json::Value;
 
 use crate::import::harness::{analyze, fixture, tally};
@@ -133,7 +133,7 @@ fn with_shuffled_keys(value: &Value, seed: u64) -> String {
     match value {
         Value::Object(members) => {
             let mut members: Vec<_> = members.iter().collect();
-            members.sort_by_key(|(name, _)| retryscope::evidence::Fingerprint::of((seed, name)));
+            members.sort_by_key(|(name, _)| retryscope_tools::evidence::Fingerprint::of((seed, name)));
             let members = members
                 .iter()
                 .map(|(name, value)| format!("{}:{}", Value::from(name.as_str()), with_shuffled_keys(value, seed)));

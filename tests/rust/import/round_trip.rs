@@ -4,13 +4,13 @@ use proptest::prelude::*;
 use proptest::strategy::{Strategy as _, ValueTree as _};
 use proptest::test_runner::{RngAlgorithm, TestRng, TestRunner};
 use retryscope::export::otlp;
-use retryscope::import::{Analysis, Importer, Options};
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::contract::Keys;
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, Text};
 use retryscope::trace::record::to_text;
 use retryscope::trace::{EventKind, Observed, Trace};
+use retryscope_tools::import::{Analysis, Importer, Options};
 use serde_json::Value;
 
 use crate::import::harness::{

@@ -1,6 +1,6 @@
 //! One conversation in every transcript format: a write times out, the agent checks, retries and reports.
 
-use retryscope::import::{FindingKind, KeyBehavior};
+use retryscope_tools::import::{FindingKind, KeyBehavior};
 use serde_json::{Value, json};
 
 use crate::import::harness::{analyze, analyze_with, assert_contains, import_json, retryscope, tally, text, verdicts};

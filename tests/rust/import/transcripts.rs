@@ -1,7 +1,7 @@
 //! Which repeated tool calls are findings, and which are normal work.
 
-use retryscope::import::KeyBehavior;
 use retryscope::model::json::unquoted_text;
+use retryscope_tools::import::KeyBehavior;
 use serde_json::{Value, json};
 
 use crate::import::harness::{analyze, analyze_with, retryscope, tally, verdicts};

@@ -1,6 +1,6 @@
 //! A retry that the grouping does not recognise must not pass, and unrelated writes must.
 
-use retryscope::import::Options;
+use retryscope_tools::import::Options;
 use serde_json::{Value, json};
 
 use crate::import::harness::{analyze, analyze_with, assert_contains, import_json, retryscope, tally, verdicts};

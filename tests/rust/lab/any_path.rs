@@ -2,10 +2,10 @@
 
 use std::net::Ipv4Addr;
 
-use retryscope::lab::Lab;
-use retryscope::lab::engine::{LossMode, Setup};
-use retryscope::lab::options::Options;
 use retryscope::trace::Verdict;
+use retryscope_tools::lab::Lab;
+use retryscope_tools::lab::engine::{LossMode, Setup};
+use retryscope_tools::lab::options::Options;
 
 use crate::lab::sockets::{charges, exchange, request, setup};
 
@@ -14,7 +14,7 @@ pub(crate) fn open(fault: &str, change: impl FnOnce(&mut Options)) -> Lab {
     options.any_path = Some(String::new());
     change(&mut options);
     let setup = Setup { lost: LossMode::Reset, ..setup(fault) };
-    Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup, None, options).expect("a free port")
+    Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup, None, options).expect("a free port")
 }
 
 #[test]

@@ -5,8 +5,8 @@ use std::net::TcpStream;
 use std::thread;
 use std::time::Duration;
 
-use retryscope::lab::Lab;
-use retryscope_tools::internal::lab::BODY_BYTES_MAX;
+use retryscope_tools::http::BODY_BYTES_MAX;
+use retryscope_tools::lab::Lab;
 
 use crate::lab::service::{ACME, pay};
 use crate::lab::sockets::{charges, connect, exchange, open, request, setup};

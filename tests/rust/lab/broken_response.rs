@@ -1,7 +1,7 @@
 //! `broken-response`: the service commits, and the client gets the head of the response and half of its body.
 
-use retryscope::lab::faults;
 use retryscope::report::story;
+use retryscope_tools::lab::faults;
 
 use crate::lab::any_path;
 use crate::lab::service::ACME;

@@ -13,9 +13,8 @@ use std::process::{self, Output, Stdio};
 use std::time::Duration;
 use std::{env, thread};
 
-use retryscope::lab::child;
-use retryscope::lab::save::RecordFile;
-use retryscope::lab::session::{Session, SessionOptions};
+use retryscope_tools::lab::save::RecordFile;
+use retryscope_tools::lab::session::{Session, SessionOptions, child};
 use serde_json::{Value, json};
 
 use crate::lab::mcp::client::Client;
@@ -250,7 +249,7 @@ fn help_is_short_and_leads_with_the_main_options() {
     let options: Vec<&str> = help.lines().filter_map(|line| line.strip_prefix("      --")?.split(' ').next()).collect();
     assert_eq!(options[..5], ["faults", "expect", "upstream", "count", "match"]);
     assert!(help.lines().count() < 80, "{help}");
-    assert!(retryscope::lab::faults::names().all(|name| help.contains(name)), "{help}");
+    assert!(retryscope_tools::lab::faults::names().all(|name| help.contains(name)), "{help}");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! `gateway-502`, `gateway-503` and `gateway-504`: the service commits, and the client gets a gateway's error.
 
-use retryscope::lab::faults;
 use retryscope::report::story;
+use retryscope_tools::lab::faults;
 
 use crate::lab::service::ACME;
 use crate::lab::sockets::{charges, exchange, open, request, setup};

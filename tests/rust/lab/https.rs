@@ -8,13 +8,13 @@ use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 use std::{env, fs, thread};
 
-use retryscope::lab::engine::{LossMode, Setup};
-use retryscope::lab::options::Options;
-use retryscope::lab::summary::RunSummary;
-use retryscope::lab::upstream::{Upstream, address};
-use retryscope::lab::{Lab, faults};
 use retryscope::trace::{Report, Verdict};
-use retryscope_tools::internal::lab::{certificate_notice, certificate_pem, root_certificate};
+use retryscope_tools::http::certificate::certificate_pem;
+use retryscope_tools::lab::engine::{LossMode, Setup};
+use retryscope_tools::lab::options::Options;
+use retryscope_tools::lab::summary::RunSummary;
+use retryscope_tools::lab::upstream::{Upstream, address};
+use retryscope_tools::lab::{Lab, faults};
 use serde_json::{Value, json};
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
@@ -41,11 +41,11 @@ fn open_https(setup: Setup, server: Option<&Server>) -> Lab {
         count: None,
         key: None,
     });
-    Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup, upstream, options).expect("a free port")
+    Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup, upstream, options).expect("a free port")
 }
 
 fn root(lab: &Lab) -> PathBuf {
-    root_certificate(lab).expect("the lab serves HTTPS")
+    lab.root_certificate().expect("the lab serves HTTPS")
 }
 
 fn connect_tls(lab: &Lab) -> TlsStream {
@@ -61,7 +61,7 @@ fn pay_without_trust(lab: &Lab) {
     let other = open_https(setup("none"), None);
     let sent = start_tls(connect(lab), &root(&other), "127.0.0.1").write_all(&payment());
     assert!(sent.is_err());
-    until(lab, |lab| certificate_notice(&lab.engine).is_some());
+    until(lab, |lab| lab.engine.certificate_notice().is_some());
 }
 
 fn summary(lab: &Lab, report: Report) -> RunSummary {
@@ -72,7 +72,7 @@ fn summary(lab: &Lab, report: Report) -> RunSummary {
 #[test]
 fn every_fault_looks_the_same_to_a_client_over_both_schemes() {
     for fault in faults::names().filter(|fault| *fault != "outage") {
-        let scenario = retryscope::lab::scale::scaled(setup(fault).scenario, 0.0001);
+        let scenario = retryscope_tools::lab::scale::scaled(setup(fault).scenario, 0.0001);
         let setup = Setup { lost: LossMode::Reset, ..Setup::new(scenario) };
 
         let [plain, secure] = [open(setup.clone()), open_https(setup, None)].map(|lab| {

@@ -2,12 +2,12 @@
 
 use std::net::Ipv4Addr;
 
-use retryscope::lab::Lab;
-use retryscope::lab::engine::{LossMode, Setup};
-use retryscope::lab::options::Options;
-use retryscope::lab::summary::RunSummary;
 use retryscope::model::Contract;
 use retryscope::trace::Verdict;
+use retryscope_tools::lab::Lab;
+use retryscope_tools::lab::engine::{LossMode, Setup};
+use retryscope_tools::lab::options::Options;
+use retryscope_tools::lab::summary::RunSummary;
 use serde_json::{Value, json};
 
 use crate::lab::any_path;
@@ -34,7 +34,7 @@ fn resend(contract: &str, key: Option<&str>, [path, headers, body]: [&str; 3]) -
     let mut options = Options::default();
     options.any_path = Some(String::new());
     options.key = key.map(str::to_owned);
-    let lab = Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup_as(contract, "lost-ack"), None, options).unwrap();
+    let lab = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup_as(contract, "lost-ack"), None, options).unwrap();
     for _ in 0..2 {
         _ = exchange(&lab, &request("POST", path, headers, body));
     }
@@ -120,7 +120,7 @@ fn a_key_in_any_other_string_prevents_no_duplicate() {
 fn a_key_that_changes_in_the_variables_of_graphql_fails() {
     let mut options = Options::default();
     options.any_path = Some(String::new());
-    let lab = Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup_as("keyed", "lost-ack"), None, options).unwrap();
+    let lab = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup_as("keyed", "lost-ack"), None, options).unwrap();
 
     for key in ["k1", "k2"] {
         _ = exchange(&lab, &request("POST", "/graphql", "", &mutation(key)));
@@ -137,7 +137,7 @@ fn the_key_option_had_no_effect_only_if_no_request_has_that_place() {
     // The mock payment API takes the key out of the body before it names the task.
     let mut options = Options::default();
     options.key = Some("idempotency_key".to_owned());
-    let lab = Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup_as("square", "none"), None, options).unwrap();
+    let lab = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup_as("square", "none"), None, options).unwrap();
     let body = r#"{"customer":"acme","amountCents":1,"idempotency_key":"k"}"#;
     assert_eq!(exchange(&lab, &request("POST", "/charges", "", body)).unwrap().status, 201);
     assert!(!lab.engine.settle().json().contains("had no effect"));

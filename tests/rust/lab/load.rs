@@ -6,10 +6,6 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use retryscope::lab::Lab;
-use retryscope::lab::engine::{CallHooks, Engine, LossMode, Setup};
-use retryscope::lab::options::Options;
-use retryscope::lab::scale::scaled;
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::Keys;
 use retryscope::model::scenario::Network;
@@ -17,6 +13,10 @@ use retryscope::model::task::Args;
 use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy};
 use retryscope::room::Room;
 use retryscope::sim::live::{ARGS_BYTES_MAX, FaultSchedule, KEYS_MAX};
+use retryscope_tools::lab::Lab;
+use retryscope_tools::lab::engine::{CallHooks, Engine, LossMode, Setup};
+use retryscope_tools::lab::options::Options;
+use retryscope_tools::lab::scale::scaled;
 
 use crate::support::effort;
 
@@ -31,7 +31,7 @@ fn setup(fault: &str, contract: Contract) -> Setup {
 }
 
 fn open(setup: Setup) -> Lab {
-    Lab::open_with(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, None, Options::default()).expect("a free port")
+    Lab::open(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, None, Options::default()).expect("a free port")
 }
 
 fn connect(address: SocketAddr) -> TcpStream {

@@ -2,15 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use retryscope::lab::Lab;
-use retryscope::lab::engine::{LossMode, Setup};
-use retryscope::lab::mcp::{Annotations, Errors};
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::{Keys, ReadPath, Retention};
 use retryscope::model::{Contract, Text, Time};
 use retryscope::sim::live::FaultSchedule;
 use retryscope::trace::{Belief, Delivery, Notice, Payload, Snapshot};
-use retryscope_tools::internal::lab::HANDSHAKE_VERSIONS;
+use retryscope_tools::lab::Lab;
+use retryscope_tools::lab::engine::{LossMode, Setup};
+use retryscope_tools::lab::mcp::{Annotations, Errors, HANDSHAKE_VERSIONS};
 use serde_json::{Value, json};
 
 use crate::lab::sockets::{charged_each, charges, open, setup, until};
@@ -258,9 +257,9 @@ fn a_cancelled_call_without_a_stream_still_gets_json_or_events() {
     for (accept, media_type) in
         [("application/json", "application/json"), ("application/json, text/event-stream", "text/event-stream")]
     {
-        let mut options = retryscope::lab::options::Options::default();
+        let mut options = retryscope_tools::lab::options::Options::default();
         options.mcp.http_errors = true;
-        let lab = Lab::open_with((std::net::Ipv4Addr::LOCALHOST, 0).into(), setup("lost-ack"), None, options).unwrap();
+        let lab = Lab::open((std::net::Ipv4Addr::LOCALHOST, 0).into(), setup("lost-ack"), None, options).unwrap();
         let client = Client::begin(lab.address);
         let params = json!({ "name": "create_charge", "arguments": acme() });
         let call = json!({ "jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params });

@@ -1,7 +1,7 @@
 //! Under `--any-path`, a PUT that repeats another's URL and body is no second effect.
 
-use retryscope::lab::Lab;
 use retryscope::trace::Verdict;
+use retryscope_tools::lab::Lab;
 
 use crate::lab::any_path;
 use crate::lab::sockets::{charges, exchange, request};

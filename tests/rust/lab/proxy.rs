@@ -36,19 +36,19 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use retryscope::cli::input::record_from;
-use retryscope::evidence::{Doubt, Remark};
 use retryscope::export::mermaid;
-use retryscope::lab::Lab;
-use retryscope::lab::child::Output;
-use retryscope::lab::engine::{LossMode, Setup};
-use retryscope::lab::options::Options;
-use retryscope::lab::scale::scaled;
-use retryscope::lab::session::{Session, SessionOptions};
-use retryscope::lab::summary::RunSummary;
-use retryscope::lab::upstream::{Count, Pattern, Upstream, address, effect, header};
 use retryscope::report::story;
 use retryscope::sim::live::FaultSchedule;
 use retryscope::trace::{EventKind, Snapshot, Verdict, record};
+use retryscope_tools::evidence::{Doubt, Remark};
+use retryscope_tools::lab::Lab;
+use retryscope_tools::lab::engine::{LossMode, Setup};
+use retryscope_tools::lab::options::Options;
+use retryscope_tools::lab::scale::scaled;
+use retryscope_tools::lab::session::child::Output;
+use retryscope_tools::lab::session::{Session, SessionOptions};
+use retryscope_tools::lab::summary::RunSummary;
+use retryscope_tools::lab::upstream::{Count, Pattern, Upstream, address, effect, header};
 use serde_json::{Value, json};
 
 use self::server::{Request, respond, serve};
@@ -70,7 +70,7 @@ fn keyed_by(key: Option<&str>, shop: SocketAddr, pattern: &str, count: Option<Co
     let address = format!("http://{shop}/api").parse().expect("an address");
     let match_patterns: Vec<Pattern> = vec![pattern.parse().expect("a pattern")];
     let upstream = Upstream { address, match_patterns, count, key: key.map(str::to_owned) };
-    Lab::open_with(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, Some(upstream), Options::default())
+    Lab::open(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, Some(upstream), Options::default())
         .expect("a free port")
 }
 
@@ -94,7 +94,7 @@ fn open_proxy(url: &str, count: Option<Count>, setup: Setup, options: Options) -
 fn open_matching_proxy(pattern: &str, url: &str, count: Option<Count>, setup: Setup, options: Options) -> Lab {
     let match_patterns = vec![pattern.parse().expect("a pattern")];
     let upstream = Upstream { address: address(url).expect("a URL"), match_patterns, count, key: None };
-    Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup, Some(upstream), options).expect("a free port")
+    Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup, Some(upstream), options).expect("a free port")
 }
 
 /// Ends the run, and checks that its record gives the same verdict.

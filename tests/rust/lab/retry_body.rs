@@ -11,10 +11,10 @@ mod payments;
 use std::io::Write as _;
 use std::num::NonZeroU32;
 
-use retryscope::lab::Lab;
-use retryscope::lab::engine::{LossMode, Setup};
-use retryscope::lab::summary::RunSummary;
 use retryscope::trace::Verdict;
+use retryscope_tools::lab::Lab;
+use retryscope_tools::lab::engine::{LossMode, Setup};
+use retryscope_tools::lab::summary::RunSummary;
 use serde_json::json;
 
 use crate::lab::any_path::open;

@@ -2,9 +2,9 @@
 
 use std::process::Stdio;
 
-use retryscope::lab::Lab;
 use retryscope::report::story;
 use retryscope::trace::record;
+use retryscope_tools::lab::Lab;
 use serde_json::{Value, json};
 
 use crate::lab::any_path;

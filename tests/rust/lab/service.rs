@@ -5,19 +5,18 @@ use std::net::Shutdown;
 use std::thread;
 
 use retryscope::cli::input::record_from;
-use retryscope::import::Importer;
-use retryscope::lab::Lab;
-use retryscope::lab::child::Output;
-use retryscope::lab::engine::{LossMode, Setup};
-use retryscope::lab::scale::scaled;
-use retryscope::lab::session::{Session, SessionOptions};
-use retryscope::lab::table;
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::{InProgress, Keys};
 use retryscope::model::fault::{Call, MessageDelivery};
 use retryscope::model::{Contract, SimDuration};
 use retryscope::report::story;
 use retryscope::trace::{self, Belief, EventKind, OutcomeKind, Payload, Snapshot, Verdict, record};
+use retryscope_tools::import::Importer;
+use retryscope_tools::lab::engine::{LossMode, Setup};
+use retryscope_tools::lab::scale::scaled;
+use retryscope_tools::lab::session::child::Output;
+use retryscope_tools::lab::session::{Session, SessionOptions};
+use retryscope_tools::lab::{Lab, table};
 
 use crate::lab::sockets::{Answer, charged_each, charges, connect, exchange, open, request, setup, until};
 use crate::support::effort;
@@ -184,7 +183,7 @@ fn a_run_has_the_verdict_of_its_worst_task() {
         );
         assert!(result.line().starts_with(&format!("Charges: {charges} for 2 tasks ({}).", verdict.name())));
         assert_eq!(result.failure(None).is_none(), kind == OutcomeKind::Right);
-        let table = table::text("pay.py", &[retryscope::lab::summary::RunSummary::new(&lab.engine, result)]);
+        let table = table::text("pay.py", &[retryscope_tools::lab::summary::RunSummary::new(&lab.engine, result)]);
         assert!(table.contains(kind.words()));
         let trace = lab.engine.inspect(|live, _| live.trace().clone());
         let again = record_from("-".as_ref(), record::to_text(&trace).as_bytes()).unwrap();
@@ -319,7 +318,7 @@ fn concurrent_clients_get_the_contracts_guarantee() {
         for keyed in [true, false] {
             let mut at_once = setup("none");
             at_once.scenario.contract = contract.clone();
-            at_once.scenario = retryscope::lab::scale::scaled(at_once.scenario, 0.01);
+            at_once.scenario = retryscope_tools::lab::scale::scaled(at_once.scenario, 0.01);
             let lab = open(at_once);
             thread::scope(|scope| {
                 for _ in 0..CLIENTS {

@@ -7,12 +7,11 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use retryscope::lab::Lab;
-use retryscope::lab::engine::Setup;
-use retryscope::lab::options::Options;
 use retryscope::model::scenario::Network;
 use retryscope::model::{Scenario, SimDuration, Strategy};
-use retryscope_tools::internal::lab::root_certificate;
+use retryscope_tools::lab::Lab;
+use retryscope_tools::lab::engine::Setup;
+use retryscope_tools::lab::options::Options;
 use serde_json::Value;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
@@ -23,12 +22,12 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
 pub(crate) fn setup(fault: &str) -> Setup {
     let scenario =
-        Scenario::new(Strategy::presets()[0].clone(), retryscope::lab::faults::named(fault).expect("a preset"));
+        Scenario::new(Strategy::presets()[0].clone(), retryscope_tools::lab::faults::named(fault).expect("a preset"));
     Setup::new(Scenario { network: Network { latency: SimDuration::ZERO }, ..scenario })
 }
 
 pub(crate) fn open(setup: Setup) -> Lab {
-    Lab::open_with(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, None, Options::default()).expect("a free port")
+    Lab::open(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, None, Options::default()).expect("a free port")
 }
 
 pub(crate) fn charges(lab: &Lab) -> usize {
@@ -84,7 +83,7 @@ impl<T: Read + Write> Stream for T {}
 
 /// Connects with the scheme of the lab's URL.
 pub(crate) fn connect_to_url(lab: &Lab) -> Box<dyn Stream> {
-    match root_certificate(lab) {
+    match lab.root_certificate() {
         Some(root) => Box::new(start_tls(connect(lab), &root, "127.0.0.1")),
         None => Box::new(connect(lab)),
     }

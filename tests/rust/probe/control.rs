@@ -120,7 +120,7 @@ fn plans_and_later_faults_can_be_armed() {
 #[test]
 fn every_named_fault_counts_as_injected() {
     let lab = Lab::start(&["--time-scale=0.0001"]);
-    for fault in retryscope::lab::faults::names() {
+    for fault in retryscope_tools::lab::faults::names() {
         assert_eq!(lab.post("reset", &json!({ "fault": fault }).to_string()).0, 200);
         let pay = || lab.send("POST /charges", "idempotency-key: a", r#"{"customer":"acme","amountCents":1}"#).0;
         assert!((0..1_000).any(|_| (200..300).contains(&pay())), "{fault}");

@@ -7,7 +7,6 @@ use std::thread;
 use std::time::Duration;
 
 use retryscope::export::page;
-use retryscope::internal::{number_questions, offer_lesson};
 use retryscope::lesson::Talk;
 use retryscope::room::Room;
 use retryscope_screen::app::App;

@@ -3,7 +3,6 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant};
 
-use retryscope::internal::SeatRoom;
 use retryscope_screen::screens::challenges::state::Challenges;
 use serde_json::{Value, json};
 

@@ -5,7 +5,6 @@ use std::thread;
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use retryscope::internal::{offer_lesson, open_workshop};
 use retryscope::lesson::Talk;
 use retryscope_screen::app::App;
 use retryscope_screen::keys::ControlFlow;

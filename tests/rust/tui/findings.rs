@@ -3,7 +3,6 @@
 use crossterm::event::KeyCode;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
-use retryscope::import::Importer;
 use retryscope_screen::app::App;
 use retryscope_screen::keys::ControlFlow;
 use retryscope_screen::lesson::state::LessonState;
@@ -12,6 +11,7 @@ use retryscope_screen::terminal::Program;
 use retryscope_screen::terminal::findings::FindingList;
 use retryscope_screen::terminal::runtime::Runtime;
 use retryscope_screen::theme::Appearance;
+use retryscope_tools::import::Importer;
 use serde_json::json;
 
 /// A list of `count` duplicates, whose tasks are named `order-1` and so on.
@@ -94,7 +94,7 @@ fn every_size_shows_the_selection_or_asks_for_more_room() {
 }
 
 #[test]
-fn the_list_and_the_run_mask_secrets_and_the_list_shows_what_differs() {
+fn the_list_and_the_run_mask_text_and_the_list_shows_what_differs() {
     let call = |ending: &str, result: &str| {
         let arguments = json!({"api_key": "DUMMY", "note": format!("{} {ending}", "x".repeat(200))});
         [

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use insta::assert_snapshot;
 use ratatui::style::Color;
-use retryscope::import::{Importer, Options};
 use retryscope::model::task::Args;
 use retryscope::model::{AgentId, Fault, Scenario, Strategy, Time};
 use retryscope::sim::live::{FaultSchedule, Live, Outgoing, UpstreamOutcome};
@@ -13,6 +12,7 @@ use retryscope_screen::app::{App, Screen};
 use retryscope_screen::lesson::state::LessonState;
 use retryscope_screen::runs::live_feed::Feed;
 use retryscope_screen::theme::Appearance;
+use retryscope_tools::import::{Importer, Options};
 
 use crate::support::effort::sampled;
 use crate::tui::paint::{find, open, paint, press, press_in_vain, press_unchecked, row, text};

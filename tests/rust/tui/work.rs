@@ -1,6 +1,5 @@
 //! The cost of a frame or a key must not grow with the run. It is counted in visited events, so it is deterministic.
 
-use retryscope::lab::engine::EVENTS_KEPT;
 use retryscope::model::fault::{Call, CallFault, Copies, RequestDelivery};
 use retryscope::model::scenario::Network;
 use retryscope::model::strategy::Attempts;
@@ -13,6 +12,7 @@ use retryscope_screen::frame::window::SIZE_MIN;
 use retryscope_screen::lesson::state::LessonState;
 use retryscope_screen::runs::live_feed::Feed;
 use retryscope_screen::theme::Appearance;
+use retryscope_tools::lab::engine::EVENTS_KEPT;
 
 use crate::tui::paint::{open, paint, press, press_unchecked};
 use crate::tui::sample::staggered;

@@ -85,7 +85,7 @@ pub(super) fn analyze(paths: &[PathBuf], options: Options) -> (Analysis, Vec<Fil
     if analysis.summary.files == 0 && errors.is_empty() {
         errors.extend(paths.iter().map(|path| FileError::new(path, "the directory has no log")));
     }
-    retryscope_tools::internal::set_import_unreadable_files(&mut analysis, errors.len());
+    analysis.summary.unreadable_files = errors.len();
     (analysis, errors)
 }
 

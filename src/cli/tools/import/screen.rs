@@ -6,8 +6,7 @@ use retryscope_screen::lesson::state::LessonState;
 use retryscope_screen::screens::findings::state::{FindingEntry, Severity};
 use retryscope_screen::terminal::findings::FindingList;
 use retryscope_screen::theme::Appearance;
-use retryscope_tools::import::{Analysis, Finding, FindingKind, ImportedRun};
-use retryscope_tools::internal::{OpenCall, import_open_call_run, import_open_calls};
+use retryscope_tools::import::{Analysis, Finding, FindingKind, ImportedRun, OpenCall};
 
 use crate::cli::output::{EXIT_OK, Failure};
 use crate::cli::terminal::{self, appearance, runtime_with_saving};
@@ -34,7 +33,7 @@ pub(super) fn show(
     // The list calls this when the user chooses an entry. The open calls follow the findings.
     let open_run = |index: usize, look: Appearance| {
         let run = match index.checked_sub(analysis.findings.len()) {
-            Some(open_call) => import_open_call_run(analysis, open_call),
+            Some(open_call) => analysis.run_of_open_call(open_call),
             None => analysis.run(index),
         };
         Some(show_run(run?, look))
@@ -43,12 +42,8 @@ pub(super) fn show(
     let summary = &analysis.summary;
     let unreadable = format!("{} unreadable", counted(unreadable_files, "file"));
     let title = if unreadable_files > 0 { format!("{unreadable}; {summary}") } else { summary.to_string() };
-    let entries = analysis
-        .findings
-        .iter()
-        .map(list_entry)
-        .chain(import_open_calls(analysis).iter().map(open_call_entry))
-        .collect();
+    let entries =
+        analysis.findings.iter().map(list_entry).chain(analysis.open_calls.iter().map(open_call_entry)).collect();
     let mut list = FindingList::new(title, entries, appearance(options), open_run);
     if let Some(index) = initial_finding {
         list.open(index);

@@ -4,7 +4,6 @@
 
 use std::io::{Write as _, stderr};
 
-use retryscope_tools::internal::lab::fault_free::{apply_fault_free_run, needs_fault_free_run, start_fault_free_run};
 use retryscope_tools::lab::Lab;
 use retryscope_tools::lab::session::Signals;
 use retryscope_tools::lab::summary::RunSummary;
@@ -25,16 +24,16 @@ pub(super) fn rerun_if_client_gave_up(
     let has_client_command = !options.session.client.is_empty();
     let is_interrupted = signals.status().is_some();
     let may_run = has_client_command && !options.is_proxy() && !is_interrupted;
-    if !may_run || !runs.iter().any(needs_fault_free_run) {
+    if !may_run || !runs.iter().any(RunSummary::needs_fault_free_run) {
         return Ok(());
     }
 
     _ = writeln!(stderr(), "Running the client once more, to check that it completes without a fault.");
-    start_fault_free_run(&lab.engine);
+    lab.engine.reset_without_fault();
     let fault_free = run_for_summary_only(options, lab, signals)?;
     if signals.status().is_none() {
         for run in runs {
-            apply_fault_free_run(run, &fault_free);
+            run.apply_fault_free_run(&fault_free);
         }
     }
     Ok(())

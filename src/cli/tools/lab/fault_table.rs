@@ -10,8 +10,6 @@
 use std::io::{Write as _, stderr};
 use std::ops::ControlFlow;
 
-use retryscope_tools::internal::lab::client_start_error;
-use retryscope_tools::internal::lab::early_reset::{has_streamed_call, stop_streaming};
 use retryscope_tools::lab::engine::Setup;
 use retryscope_tools::lab::session::Signals;
 use retryscope_tools::lab::summary::RunSummary;
@@ -40,9 +38,9 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
         return Ok(status);
     }
 
-    let second_round = if has_streamed_call(&lab.engine) { options.early_reset_runs(setups) } else { Vec::new() };
+    let second_round = if lab.engine.has_streamed_call() { options.early_reset_runs(setups) } else { Vec::new() };
     if !second_round.is_empty() {
-        stop_streaming(&lab.engine);
+        lab.engine.stop_streaming();
         if let ControlFlow::Break(status) = run_round(options, lab, signals, &second_round, has_baseline, &mut runs)? {
             return Ok(status);
         }
@@ -93,7 +91,7 @@ fn run_round(
         if let Some(status) = signals.status() {
             return Ok(ControlFlow::Break(status));
         }
-        if let Some(error) = client_start_error(&lab.engine) {
+        if let Some(error) = lab.engine.client_start_error() {
             return Err(error.into());
         }
     }

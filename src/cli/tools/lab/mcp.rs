@@ -13,17 +13,16 @@ use retryscope_core::model::text::cause;
 use retryscope_core::trace::feed::Feed as _;
 use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::LessonState;
-use retryscope_tools::internal::lab::coverage_text;
 use retryscope_tools::lab::engine::{LossMode, Setup};
 use retryscope_tools::lab::event_log::EventLog;
 use retryscope_tools::lab::mcp::proxy::executions as executions_report;
 use retryscope_tools::lab::mcp::proxy::stdio::ServerProcess;
 use retryscope_tools::lab::mcp::{Annotations, CountTool, Errors, Settings};
 use retryscope_tools::lab::save::RecordFile;
+use retryscope_tools::lab::session::stdio::StdioLab;
+use retryscope_tools::lab::session::watched::RemoteLab;
 use retryscope_tools::lab::session::{POLL_INTERVAL, SessionOptions, Signals};
-use retryscope_tools::lab::stdio::StdioLab;
 use retryscope_tools::lab::summary::RunSummary;
-use retryscope_tools::lab::watched::RemoteLab;
 
 use super::countdown::Countdown;
 use super::{LabFormat, LabOptions};
@@ -101,7 +100,7 @@ pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Fail
     let server_command = &options.session.client;
     let server =
         if options.is_proxy() { Some(ServerProcess::start(server_command, options.patterns.clone())?) } else { None };
-    let lab = StdioLab::open_with(setup, server, options.engine_options()?)
+    let lab = StdioLab::open(setup, server, options.engine_options()?)
         .map_err(|error| format!("cannot start the lab: {}", cause(&error)))?;
     let record = options.out.as_deref().map(|file| RecordFile::begin(file, &lab.engine)).transpose()?;
     let watch_error = &lab.unwatched;
@@ -113,7 +112,7 @@ pub(super) fn serve_stdio(options: &LabOptions, setup: Setup) -> Result<u8, Fail
     // The server is already running, so the session has no command to start.
     let session = SessionOptions { client: Vec::new(), ..options.session.clone() };
     let mut countdown = Countdown::default();
-    let result = lab.run_with(&session, &signals, record, || {
+    let result = lab.run(&session, &signals, record, || {
         countdown.update(&lab.engine);
         Ok(())
     });
@@ -147,7 +146,7 @@ fn proxy_report(lab: &StdioLab, summary: &RunSummary, expected: Option<&Expect>)
     }
     parts.push(executions_report(&lab.engine));
     parts.push(summary.advice_text(expected));
-    parts.push(coverage_text(summary, expected));
+    parts.push(summary.coverage_text(expected));
     parts.concat()
 }
 

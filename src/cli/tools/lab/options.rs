@@ -22,9 +22,10 @@ use clap::{ArgAction, ArgGroup, Args, ValueEnum};
 use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::{Contract, Fault, SimDuration, Text};
 use retryscope_core::sim::live::CALLS_MAX;
-use retryscope_tools::internal::lab::{KEYED_ANY_BODY, breaks_response, keyed_any_body, mask_command};
+use retryscope_tools::evidence::secrets::mask_command;
+use retryscope_tools::lab::contract::{KEYED_ANY_BODY, keyed_any_body};
 use retryscope_tools::lab::engine::LossMode;
-use retryscope_tools::lab::faults;
+use retryscope_tools::lab::faults::{self, breaks_response};
 use retryscope_tools::lab::session::SessionOptions;
 use retryscope_tools::lab::upstream::{Address, Header, address, header};
 

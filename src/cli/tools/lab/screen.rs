@@ -9,11 +9,10 @@ use retryscope_core::trace::Trace;
 use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::LessonState;
 use retryscope_screen::runs::live_feed::Feed;
-use retryscope_tools::internal::lab::certificate_notice;
 use retryscope_tools::lab::Lab;
-use retryscope_tools::lab::child::Output;
 use retryscope_tools::lab::engine::Setup;
 use retryscope_tools::lab::save::RecordFile;
+use retryscope_tools::lab::session::child::Output;
 use retryscope_tools::lab::session::{Session, Signals};
 use retryscope_tools::lab::summary::RunSummary;
 
@@ -148,7 +147,7 @@ impl Feed for LabFeed {
             .trouble
             .clone()
             .or_else(|| engine.error())
-            .or_else(|| certificate_notice(engine).map(str::to_owned));
+            .or_else(|| engine.certificate_notice().map(str::to_owned));
         trouble.or_else(|| engine.refused().message()).or_else(|| engine.unmatched_warning())
     }
 }

@@ -186,7 +186,7 @@ impl Client {
     fn new(id_of: fn(usize) -> Option<String>, retried_statuses: &'static [u16]) -> Self {
         let request = |order: usize, attempt: usize| {
             let payload = json!({ "order": order, "item": "book", "wording": format!("try{attempt}") });
-            Identity::new("POST /orders", &payload).with_key(Some("k")).with_name(id_of(order).as_deref())
+            Identity::new("POST /orders", &payload).with_key(Some("k")).with_operation_id(id_of(order).as_deref())
         };
         let requests = std::array::from_fn(|task| std::array::from_fn(|attempt| request(task + 1, attempt)));
         Self { requests, retried_statuses }

@@ -8,7 +8,6 @@ use super::{Outcome, Response};
 
 /// Bounds on the number of effects of one task.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct EffectRange {
     pub min: u32,
     pub max: u32,

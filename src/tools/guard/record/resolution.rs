@@ -7,7 +7,6 @@ use super::{Record, State};
 
 /// What a person found out about a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Resolution {
     /// It took effect.
     Applied,

@@ -56,7 +56,7 @@ pub(in crate::lab) fn lost_response_substitute(fault: &Fault) -> Option<LostResp
 }
 
 /// Whether a fault breaks off the body of an HTTP response.
-pub(crate) fn breaks_response(fault: &Fault) -> bool {
+pub fn breaks_response(fault: &Fault) -> bool {
     lost_response_substitute(fault) == Some(LostResponseSubstitute::BrokenResponse)
 }
 
@@ -82,7 +82,7 @@ pub(in crate::lab) fn loses_message(entry: &CallFault) -> bool {
 }
 
 /// Like [`for_reset`], but named as in `lost-ack (early reset)`.
-pub(crate) fn for_early_reset(fault: &Fault) -> Option<Fault> {
+pub fn for_early_reset(fault: &Fault) -> Option<Fault> {
     let name = Text::new(&format!("{}{EARLY_RESET_SUFFIX}", fault.name));
     for_reset(fault).map(|fault| Fault { name, ..fault })
 }

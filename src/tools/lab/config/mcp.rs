@@ -26,7 +26,6 @@ pub enum Errors {
 
 /// The MCP settings in [`Options`](super::options::Options).
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Settings {
     /// Whether server errors and rate limits are sent as HTTP 5xx and 429, instead of in the style of [`Errors`].
     pub http_errors: bool,

@@ -7,7 +7,6 @@ use std::time::Duration;
 use super::upstream::Pattern;
 
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct Options {
     /// The header or body field that identifies a task (`--key`).

@@ -156,7 +156,7 @@ fn identify(route: &str, request: KeySources<'_>, sent_key: Option<&str>, operat
         .with_action(procedure::aws_or_soap_action(request))
         .with_credentials(&header_pairs(request.headers).collect::<Vec<_>>())
         .with_key(sent_key)
-        .with_name(operation_id)
+        .with_operation_id(operation_id)
 }
 
 /// A JSON-RPC request names its route in `method`, so only its parameters are the payload.

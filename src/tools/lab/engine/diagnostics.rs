@@ -61,7 +61,7 @@ impl Engine {
         state.record_error(error);
     }
 
-    pub(crate) fn client_start_error(&self) -> Option<String> {
+    pub fn client_start_error(&self) -> Option<String> {
         self.lock().current_run.diagnostics.start_error.clone()
     }
 

@@ -34,7 +34,7 @@ impl Engine {
     }
 
     /// A notice to show while the run goes on. A mere suspicion gets none, because a later request may clear it.
-    pub(crate) fn certificate_notice(&self) -> Option<&'static str> {
+    pub fn certificate_notice(&self) -> Option<&'static str> {
         let is_shown = self.lock().current_run.certificate_distrust == Some(CertificateDistrust::Shown);
         is_shown.then_some("A client rejected the lab's certificate.")
     }

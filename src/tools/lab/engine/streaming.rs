@@ -9,13 +9,13 @@ use crate::lab::config::faults::LostResponseSubstitute;
 
 impl Engine {
     /// Whether the mock has answered an MCP tool call with an event stream, in any run.
-    pub(crate) fn has_streamed_call(&self) -> bool {
+    pub fn has_streamed_call(&self) -> bool {
         self.lock().streaming == Streaming::Used
     }
 
     /// Makes the mock answer MCP tool calls with JSON from now on, so that a connection reset comes before any
     /// part of the response.
-    pub(crate) fn stop_streaming(&self) {
+    pub fn stop_streaming(&self) {
         self.lock().streaming = Streaming::SwitchedToJson;
     }
 

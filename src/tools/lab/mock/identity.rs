@@ -39,7 +39,7 @@ pub(super) fn charge_call(
     let identity = Identity::new("charge", &comparable_payload(&args, payer))
         .with_key(idempotency_key.as_deref())
         // `Identity` calls the operation ID the "name" of the task.
-        .with_name(operation_id.as_deref())
+        .with_operation_id(operation_id.as_deref())
         .with_customer(stable_name);
     Call::mock_charge(idempotency_key, args, identity)
 }

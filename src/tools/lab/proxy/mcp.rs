@@ -260,7 +260,8 @@ fn describe_call(request: &Message, headers: &HeaderMap, task_field: Option<&str
     // headers, while `None` changes nothing.
     let meta_idempotency_key = payload::find_key(request.meta());
     let meta_operation_id = task_field.and_then(|field| payload::find_field(request.meta(), field));
-    call.identity = call.identity.with_key(meta_idempotency_key.as_deref()).with_name(meta_operation_id.as_deref());
+    call.identity =
+        call.identity.with_key(meta_idempotency_key.as_deref()).with_operation_id(meta_operation_id.as_deref());
 
     // The run's trace shows only one value as the call's key. An idempotency key in `_meta` takes
     // precedence over any value from the arguments or headers. An operation ID in `_meta` is the last resort.

@@ -30,7 +30,6 @@ use crate::lab::engine::{AtMostOnceViolation, Baseline, Coverage, Engine, Judgem
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct RunSummary {
     #[serde(flatten)]
     pub result: LabResult,
@@ -92,7 +91,6 @@ struct ProvisionalPass {
 
 /// Whether the tasks and the effects behind a verdict were observed, or only inferred.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Sources {
     pub tasks: Source,
     pub effects: Source,

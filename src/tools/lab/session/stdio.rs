@@ -35,7 +35,7 @@ pub struct StdioLab {
 
 impl StdioLab {
     /// Starts the lab: a mock, or a proxy for `server`.
-    pub fn open_with(setup: Setup, server: Option<ServerProcess>, options: Options) -> io::Result<Self> {
+    pub fn open(setup: Setup, server: Option<ServerProcess>, options: Options) -> io::Result<Self> {
         let engine = Engine::with_options(setup, options);
 
         // The lab also works without the socket for `lab --watch`.
@@ -75,7 +75,7 @@ impl StdioLab {
     }
 
     /// Serves the client until the session ends, and calls `on_poll` regularly.
-    pub fn run_with(
+    pub fn run(
         &self,
         options: &SessionOptions,
         signals: &Signals,

@@ -4,7 +4,7 @@ use std::io;
 use std::net::SocketAddr;
 
 use flate2::read::GzDecoder;
-use retryscope::lab::Lab;
+use retryscope_tools::lab::Lab;
 use serde_json::{Value, json};
 
 use super::client::{Response, send, send_to};

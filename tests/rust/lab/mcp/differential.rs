@@ -6,12 +6,12 @@ use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use retryscope::lab::engine::{LossMode, Setup};
-use retryscope::lab::options::Options;
-use retryscope::lab::{faults, scale};
 use retryscope::model::draw::{self, Stream};
 use retryscope::sim::live::FaultSchedule;
 use retryscope::trace::Verdict;
+use retryscope_tools::lab::engine::{LossMode, Setup};
+use retryscope_tools::lab::options::Options;
+use retryscope_tools::lab::{faults, scale};
 use serde_json::{Value, json};
 
 use super::buyer::Buyer;

@@ -4,10 +4,10 @@ use std::io::Write as _;
 use std::net::TcpStream;
 use std::time::Duration;
 
-use retryscope::lab::Lab;
-use retryscope::lab::engine::{LossMode, Setup};
-use retryscope::lab::options::Options;
 use retryscope::trace::Verdict;
+use retryscope_tools::lab::Lab;
+use retryscope_tools::lab::engine::{LossMode, Setup};
+use retryscope_tools::lab::options::Options;
 use serde_json::{Value, json};
 
 use super::buyer::Buyer;

@@ -9,10 +9,10 @@ use std::time::Duration;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use retryscope::lab::Lab;
-use retryscope::lab::engine::Setup;
-use retryscope::lab::options::Options;
-use retryscope::lab::upstream::Upstream;
+use retryscope_tools::lab::Lab;
+use retryscope_tools::lab::engine::Setup;
+use retryscope_tools::lab::options::Options;
+use retryscope_tools::lab::upstream::Upstream;
 use serde_json::{Value, json};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -114,7 +114,7 @@ impl Shop {
     pub(super) fn behind_lab_matching(&self, pattern: &str, setup: Setup, options: Options) -> Lab {
         let address = format!("http://{}", self.address).parse().unwrap();
         let upstream = Upstream { address, match_patterns: vec![pattern.parse().unwrap()], count: None, key: None };
-        Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup, Some(upstream), options).unwrap()
+        Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup, Some(upstream), options).unwrap()
     }
 }
 

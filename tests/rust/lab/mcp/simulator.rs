@@ -5,12 +5,12 @@
 use std::collections::BTreeMap;
 use std::thread;
 
-use retryscope::lab::Lab;
-use retryscope::lab::engine::Setup;
 use retryscope::model::by_name::Preset;
 use retryscope::model::{Contract, Fault, Scenario, Strategy, Time, gallery};
 use retryscope::sim::simulate;
 use retryscope::trace::{EventKind, Payload, Report, Response, Trace};
+use retryscope_tools::lab::Lab;
+use retryscope_tools::lab::engine::Setup;
 use serde_json::{Value, json};
 
 use super::client::{Client, Response as Stream};

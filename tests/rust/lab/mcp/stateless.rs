@@ -3,9 +3,9 @@
 use std::io;
 use std::net::Ipv4Addr;
 
-use retryscope::lab::Lab;
-use retryscope::lab::engine::{LossMode, Setup};
-use retryscope::lab::options::Options;
+use retryscope_tools::lab::Lab;
+use retryscope_tools::lab::engine::{LossMode, Setup};
+use retryscope_tools::lab::options::Options;
 use serde_json::{Value, json};
 
 use super::acme;
@@ -103,7 +103,7 @@ fn http_errors_and_task_names_apply_to_the_mock() {
         let mut options = Options::default();
         options.mcp.http_errors = true;
         options.key = Some("order".to_owned());
-        let lab = Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup(fault), None, options).unwrap();
+        let lab = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup(fault), None, options).unwrap();
         let statuses = [7, 7, 8].map(|order| {
             let body = charge(&json!({ "customer": "acme", "amountCents": 1, "order": order }));
             post(&lab, CALL_HEADERS, &body).unwrap().status

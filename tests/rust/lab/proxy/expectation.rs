@@ -32,7 +32,7 @@ fn a_stated_number_decides_in_front_of_a_service_and_in_the_mock() {
         ("redelivery", "a", 2, DUPLICATE),
     ] {
         let service = Counted::open(fault, expecting(effects), append);
-        let mock = Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup(fault), None, expecting(effects));
+        let mock = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup(fault), None, expecting(effects));
         for (lab, path) in [(&service.lab, "/orders"), (&mock.expect("a free port"), "/charges")] {
             for item in items.bytes() {
                 let body = json!({ "customer": "acme", "amountCents": 4900, "item": item }).to_string();
@@ -270,7 +270,7 @@ fn identical_tasks_beside_a_reworded_retry_pass_in_every_order_if_they_are_named
             requests.insert(retry_at, (unlucky, "second"));
             for (task, wording) in requests {
                 if (task, wording) == (unlucky, "first") {
-                    service.lab.engine.arm(&retryscope::lab::faults::named("lost-ack").expect("a fault"));
+                    service.lab.engine.arm(&retryscope_tools::lab::faults::named("lost-ack").expect("a fault"));
                 }
                 let headers = format!("idempotency-key: k{task}\r\nx-task: {task}\r\n");
                 service.post("/orders", &headers, &json!({ "item": "pen", "wording": wording }));

@@ -337,9 +337,10 @@ fn a_retry_under_one_key_may_be_signed_anew_in_its_query() {
 /// login. If the service dropped the second order, both effects are the first one's.
 #[test]
 fn an_overlapping_attempt_that_its_retry_cannot_deduplicate_is_no_pass() {
-    use retryscope::evidence::{Counting, Identity, Ledger, Outcome, Response};
+    use retryscope_tools::evidence::{Counting, Identity, Ledger, Outcome, Response};
 
-    let order = |number: &str| Identity::new("POST /orders", &json!({ "order": number })).with_name(Some(number));
+    let order =
+        |number: &str| Identity::new("POST /orders", &json!({ "order": number })).with_operation_id(Some(number));
     let logged_in = |token| order("1").with_credentials(&[("authorization", token)]);
     let keyed = |key| order("1").with_key(Some(key));
     for [attempt, retry] in [["a", "b"].map(keyed), ["Bearer a", "Bearer b"].map(logged_in)] {

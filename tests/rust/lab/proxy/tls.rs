@@ -1,7 +1,7 @@
 //! HTTPS upstreams.
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
-use retryscope_tools::internal::lab::certificate_pem;
+use retryscope_tools::http::certificate::certificate_pem;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 use tokio_rustls::rustls::{ServerConfig, ServerConnection, StreamOwned};
 

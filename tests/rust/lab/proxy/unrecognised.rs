@@ -63,7 +63,7 @@ impl Run {
             count: flags.has_count.then(|| Count::new("GET /count", "").expect("a count")),
             key: None,
         };
-        let lab = Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), setup("lost-ack"), Some(upstream), options);
+        let lab = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup("lost-ack"), Some(upstream), options);
         Self { lab: lab.expect("a free port"), rows, _server: server }
     }
 

@@ -191,7 +191,7 @@ fn an_interrupt_leaves_a_delayed_request_undelivered_and_the_verdict_unknown() {
 
 #[test]
 fn a_duplicate_cannot_stand_in_for_a_concurrent_tasks_lost_write() {
-    use retryscope::evidence::{Counting, Identity, Ledger, Outcome, Response};
+    use retryscope_tools::evidence::{Counting, Identity, Ledger, Outcome, Response};
     let mut ledger = Ledger::new(Counting::Total);
     ledger.record_count(0);
     for (call, item) in ["book", "book", "lamp"].into_iter().enumerate() {

@@ -1,6 +1,6 @@
 //! A retry must mean the same as the first attempt, even if it has lost no value.
 
-use retryscope::lab::summary::RunSummary;
+use retryscope_tools::lab::summary::RunSummary;
 use serde_json::json;
 
 use super::{FILE, KEY};

@@ -4,7 +4,7 @@ use std::num::NonZeroU32;
 
 use proptest::prelude::*;
 use proptest::sample::select;
-use retryscope::lab::summary::RunSummary;
+use retryscope_tools::lab::summary::RunSummary;
 use serde_json::{Value, json};
 
 use crate::lab::any_path::open;

@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU32;
 
-use retryscope::lab::summary::RunSummary;
+use retryscope_tools::lab::summary::RunSummary;
 use serde_json::{Value, json};
 
 use super::FILE;

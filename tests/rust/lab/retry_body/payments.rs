@@ -1,8 +1,8 @@
 //! With the mock payment API, a retry must not make another payment than its first attempt asked for.
 
-use retryscope::lab::Lab;
-use retryscope::lab::engine::{LossMode, Setup};
 use retryscope::trace::Verdict;
+use retryscope_tools::lab::Lab;
+use retryscope_tools::lab::engine::{LossMode, Setup};
 use serde_json::{Value, json};
 
 use super::{KEY, open_for_one_task, plain, retry};

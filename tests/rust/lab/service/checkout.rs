@@ -3,11 +3,11 @@
 use std::io::Write as _;
 use std::net::Ipv4Addr;
 
-use retryscope::lab::Lab;
-use retryscope::lab::engine::{LossMode, Setup};
-use retryscope::lab::options::Options;
 use retryscope::model::{Contract, SimDuration, Time};
 use retryscope::trace::Verdict;
+use retryscope_tools::lab::Lab;
+use retryscope_tools::lab::engine::{LossMode, Setup};
+use retryscope_tools::lab::options::Options;
 use serde_json::{Value, json};
 
 use crate::lab::sockets::{charges, connect, exchange, open, request, setup, until};
@@ -38,8 +38,7 @@ fn verdict(lab: &Lab) -> Option<Verdict> {
 fn open_resetting(fault: &str, key: Option<&str>) -> Lab {
     let mut options = Options::default();
     options.key = key.map(str::to_owned);
-    Lab::open_with((Ipv4Addr::LOCALHOST, 0).into(), Setup { lost: LossMode::Reset, ..setup(fault) }, None, options)
-        .unwrap()
+    Lab::open((Ipv4Addr::LOCALHOST, 0).into(), Setup { lost: LossMode::Reset, ..setup(fault) }, None, options).unwrap()
 }
 
 #[test]

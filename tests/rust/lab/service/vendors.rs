@@ -1,8 +1,8 @@
 //! The contract presets, as `docs/reference/contracts.md` describes them.
 
-use retryscope::lab::Lab;
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Contract, Time};
+use retryscope_tools::lab::Lab;
 
 use super::{ACME, pay};
 use crate::lab::sockets::{Answer, charges, exchange, open, request, setup};

@@ -11,9 +11,9 @@
 
 use retryscope_core::model::fault::RequestDelivery;
 use retryscope_core::model::{Fault, Scenario};
-use retryscope_tools::internal::lab::early_reset::for_early_reset;
 use retryscope_tools::lab::engine::{LossMode, Setup};
-use retryscope_tools::lab::{faults, scale};
+use retryscope_tools::lab::faults::{self, for_early_reset};
+use retryscope_tools::lab::scale;
 
 use super::{ALL_FAULTS, LabOptions, no_fault};
 

@@ -10,11 +10,11 @@ use retryscope_core::model::contract::Keys;
 use retryscope_core::model::json::quote;
 use retryscope_core::model::{Contract, Scenario, SimDuration, Strategy, Text};
 use retryscope_core::sim::live::FaultSchedule;
-use retryscope_tools::internal::lab::KEYED_ANY_BODY;
+use retryscope_tools::lab::contract::KEYED_ANY_BODY;
 use retryscope_tools::lab::engine::Setup;
 use retryscope_tools::lab::options::Options;
-use retryscope_tools::lab::upstream::{Count, Pattern, Upstream};
-use retryscope_tools::lab::{scale, upstream};
+use retryscope_tools::lab::scale;
+use retryscope_tools::lab::upstream::{self, Count, Pattern, Upstream};
 
 use super::{LabOptions, no_fault};
 use crate::cli::input;

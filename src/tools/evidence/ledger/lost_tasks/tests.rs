@@ -78,15 +78,15 @@ fn assess_rejected_retry([book_id, lamp_id]: [Option<&str>; 2]) -> Assessment {
     let [book, lamp, reworded_book] = [0, 1, 2];
     let mut ledger = ledger_expecting_two_orders();
 
-    ledger.add_call(&order("book").with_name(book_id));
-    ledger.add_call(&order("lamp").with_name(lamp_id));
+    ledger.add_call(&order("book").with_operation_id(book_id));
+    ledger.add_call(&order("lamp").with_operation_id(lamp_id));
     let [book_delivery, lamp_delivery] = [book, lamp].map(|call| ledger.start_delivery(call));
     ledger.finish_delivery(book_delivery, Response::new(Outcome::Ambiguous), TWO_ORDERS_COUNTED);
     ledger.end_call(book, FAILED);
     ledger.finish_delivery(lamp_delivery, Response::new(Outcome::Success), TWO_ORDERS_COUNTED);
     ledger.end_call(lamp, SUCCEEDED);
 
-    ledger.add_call(&order("one book").with_name(book_id));
+    ledger.add_call(&order("one book").with_operation_id(book_id));
     let retry = ledger.start_delivery(reworded_book);
     ledger.finish_delivery(retry, Response::new(Outcome::Rejected), TWO_ORDERS_COUNTED);
     ledger.reject_call(reworded_book);

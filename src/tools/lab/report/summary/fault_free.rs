@@ -77,13 +77,13 @@ impl RunSummary {
         self.provisional_pass = Some(ProvisionalPass { fallback_advice });
     }
 
-    pub(crate) const fn needs_fault_free_run(&self) -> bool {
+    pub const fn needs_fault_free_run(&self) -> bool {
         self.provisional_pass.is_some()
     }
 
     /// Confirms a provisional pass if the client completed its task in `fault_free`, and otherwise turns it into a
     /// failure.
-    pub(crate) fn apply_fault_free_run(&mut self, fault_free: &Self) {
+    pub fn apply_fault_free_run(&mut self, fault_free: &Self) {
         let Some(ProvisionalPass { fallback_advice }) = self.provisional_pass.take() else { return };
         self.result.notes.retain(|note| note.as_str() != PROVISIONAL_PASS_NOTE);
         let LabResult { charges: effects, verdict, cut_off: was_stopped_by_lab, .. } = &fault_free.result;

@@ -29,7 +29,7 @@ impl RunSummary {
     }
 
     /// The lines that say what a pass leaves out. Empty if the run fails.
-    pub(crate) fn coverage_text(&self, scenario_expect: Option<&Expect>) -> String {
+    pub fn coverage_text(&self, scenario_expect: Option<&Expect>) -> String {
         if self.failure(scenario_expect).is_none() { coverage::of_run(self) } else { String::new() }
     }
 
