@@ -49,10 +49,15 @@ fn main() {
     println!("bare server  {bare_rate:>9.0} requests/s");
     println!("the lab      {lab_rate:>9.0} requests/s, {:.0} % of it", 100.0 * lab_rate / bare_rate);
     let upstream = |pattern: &str| {
-        let struck = vec![pattern.parse::<Pattern>().expect("a pattern")];
+        let match_patterns = vec![pattern.parse::<Pattern>().expect("a pattern")];
         let address = format!("http://{bare}").parse().expect("an address");
-        Lab::open(any_port(), setup(), Some(Upstream { address, struck, count: None, key: None }), Options::default())
-            .expect("a port")
+        Lab::open(
+            any_port(),
+            setup(),
+            Some(Upstream { address, match_patterns, count: None, key: None }),
+            Options::default(),
+        )
+        .expect("a port")
     };
     let matched = upstream("POST /charges");
     let passing = upstream("POST /nothing");

@@ -14,7 +14,7 @@ use retryscope_core::challenge::Challenge;
 use retryscope_core::internal::json::with_schema_hints;
 use retryscope_core::internal::lesson::ineffective_marks;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::lesson::{self, Finding, Talk};
+use retryscope_core::lesson::{self, Finding, Lesson};
 use retryscope_core::model::json::{self, BYTES_MAX};
 use retryscope_core::model::text::reason;
 use retryscope_core::model::{Scenario, Text};
@@ -132,14 +132,14 @@ pub fn lesson_state(file: Option<&Path>, short: bool) -> Result<LessonState, Fai
     let Some(file) = file else {
         return Ok(if short { LessonState::built_in_short() } else { LessonState::built_in() });
     };
-    let talk = Talk::from_json(&text(file)?).map_err(|errors| describe_errors(Kind::Lesson, file, errors))?;
+    let talk = Lesson::from_json(&text(file)?).map_err(|errors| describe_errors(Kind::Lesson, file, errors))?;
     Ok(state_of_talk(talk, short)?)
 }
 
 /// Reads a lesson that its author has just saved. The screen has room for one error.
 pub(super) fn reread_lesson(file: &Path, short: bool) -> Result<ReloadedLesson, String> {
     let text = text(file)?;
-    let talk = Talk::from_json(&text)
+    let talk = Lesson::from_json(&text)
         .map_err(|errors| with_position_first(errors.into_iter().next().expect("a refused file has an error")))?;
     let findings = ineffective_marks(&text).into_iter().chain(lesson::warnings(&text));
     Ok(ReloadedLesson { lesson: state_of_talk(talk, short)?, warnings: findings.map(with_position_first).collect() })
@@ -153,13 +153,13 @@ fn with_position_first(mut finding: Finding) -> String {
     }
 }
 
-fn state_of_talk(talk: Talk, short: bool) -> Result<LessonState, String> {
+fn state_of_talk(talk: Lesson, short: bool) -> Result<LessonState, String> {
     let talk = if short { talk.short() } else { talk };
-    if talk.lesson.beats.is_empty() {
+    if talk.beats.is_empty() {
         let problem = "--short leaves nothing to show, because every chapter is marked extra";
         return Err(problem.to_owned());
     }
-    Ok(LessonState::of_talk(talk))
+    Ok(LessonState::new(talk))
 }
 
 /// Reads several files, and reports the errors of all of them.

@@ -72,7 +72,7 @@ fn full_lesson_text(scenario_file: Option<&Path>) -> Result<String, String> {
     }
 
     // Long arguments can make the generated lesson invalid.
-    match lesson::from_str(&text) {
+    match lesson::Lesson::from_json(&text) {
         Ok(_) => Ok(text),
         Err(errors) => {
             let problem = errors.into_iter().next().map(|error| error.message).unwrap_or_default();
@@ -121,7 +121,7 @@ pub fn check(file: &Path) -> Result<u8, Failure> {
 /// accepts such marks, because earlier releases did.
 fn parse_strictly(text: &str) -> Result<lesson::Lesson, json::Errors> {
     let mut errors = ineffective_marks(text);
-    match lesson::from_str(text) {
+    match lesson::Lesson::from_json(text) {
         Ok(lesson) if errors.is_empty() => return Ok(lesson),
         Ok(_) => {}
         Err(others) => errors.extend(others),

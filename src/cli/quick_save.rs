@@ -4,7 +4,7 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use retryscope_core::internal::advise::SpecAdvice;
+use retryscope_core::advise::Advice;
 use retryscope_core::internal::report::advice_report;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::report;
@@ -32,7 +32,7 @@ pub(super) fn save_scenario(spec: &RunSpec) -> Result<String, String> {
 }
 
 /// Saves the recommended scenario and a checklist that refers to it.
-pub(super) fn save_advice(advice: &SpecAdvice) -> Result<String, String> {
+pub(super) fn save_advice(advice: &Advice) -> Result<String, String> {
     let not_saved = |reason| format!("The advice was not saved: {reason}.");
     let scenario = write_under_free_name("retries", "json", &report::json::pretty(&advice.recommended_spec()))
         .map_err(not_saved)?;

@@ -15,7 +15,6 @@ pub mod advise {
         RETENTION, all_questions, answer_index_in, answer_text_in, default_task, is_relevant, is_same_spec,
         questions_on_screen, retention_answer, spec_with_answers,
     };
-    pub use crate::advise::spec::{SpecAdvice, without_fault_or_expectations};
     pub use crate::advise::ticket::{Outlook, Ticket, TicketLine, TicketVerdict, service_title};
 }
 
@@ -121,7 +120,7 @@ pub mod report {
 
     /// The reports of `advise`, for any scenario file.
     pub mod advice_report {
-        pub use crate::report::advise::spec::{json, markdown, text};
+        pub use crate::report::advise::{json, markdown, text};
     }
 }
 

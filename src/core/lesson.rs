@@ -8,8 +8,7 @@
 //! `docs/reference/lessons.md` has an example, and every field. Start reading at `form.rs`, the file format, and then
 //! `check.rs`, which validates it.
 //!
-//! - [`Talk::from_json`] validates a file. [`Lesson`] is released and cannot gain fields, so a [`Talk`] wraps it, and
-//!   adds the [`Staging`] of each page.
+//! - [`Lesson::from_json`] validates a file.
 //! - [`warnings`] gives style advice, such as text that exceeds the [`limits`]. Advice never stops a lesson from
 //!   opening.
 //! - [`full_text`] returns the JSON of the built-in lesson, retold for a given task, such as sending an e-mail.
@@ -27,48 +26,44 @@ mod run_task;
 #[cfg(feature = "schema")]
 pub(crate) mod schema;
 pub(crate) mod staging;
-mod talk;
 pub(crate) mod template;
 
-use serde::de::IgnoredAny;
-use serde::{Deserialize, Deserializer};
+use std::sync::LazyLock;
+
+use serde::Deserialize;
 
 use crate::model::by_name::present;
 // Here, a `Finding` is a problem in a lesson file.
 pub use crate::model::json::Error as Finding;
-use crate::model::{Scenario, Text, Time};
+use crate::model::spec::RunSpec;
+use crate::model::{Task, Text, Time, json};
 
-pub use check::{from_str, warnings};
+pub use check::warnings;
 pub use staging::{BeatStaging, Chat, Code, Listing, Roles, Slide, Staging, Versus};
-pub use talk::Talk;
 pub use template::full_text;
 
-#[derive(Clone, Debug, PartialEq, Deserialize)]
-#[serde(deny_unknown_fields)]
+/// Everything in a lesson file.
+///
+/// The *main* chapters form the talk, and the optional *advanced* chapters follow its end. Independently of that, a
+/// chapter can be *extra*, which `--short` skips.
+#[derive(Clone, Debug, PartialEq)]
 pub struct Lesson {
     pub title: Text,
     pub about: Text,
     pub chapters: Vec<Chapter>,
-    /// The beats of all chapters, in order. [`from_str`] parses them one by one, to report all their errors at once.
-    #[serde(skip)]
+    /// The number of main chapters. They come first in `chapters`.
+    pub main_chapters: usize,
+    /// The beats of all chapters, in order.
     pub beats: Vec<ResolvedBeat>,
 }
 
-#[derive(Clone, Debug, PartialEq, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Chapter {
     pub title: Text,
     /// Whether `--short` skips this chapter.
-    #[serde(default)]
     pub extra: bool,
     /// The number of beats.
-    #[serde(deserialize_with = "count_beats")]
     pub beats: usize,
-}
-
-/// Counts the beats without parsing them.
-fn count_beats<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::Error> {
-    Vec::<IgnoredAny>::deserialize(deserializer).map(|beats| beats.len())
 }
 
 /// A run of the summary, by the names of its strategy and its fault.
@@ -130,16 +125,16 @@ pub enum Pane {
     Ladder,
 }
 
-/// A beat whose run and clock position have been resolved. Its headline is in the page's [`Staging`].
+/// A beat whose run and clock position have been resolved.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ResolvedBeat {
     /// The index of its chapter.
     pub chapter: usize,
     /// The title of its chapter.
     pub title: Text,
-    /// The run. It is only an approximation if the file has `whatIf` or a pinned or hashed idempotency key, which
-    /// this type cannot hold. The beat's staging has the exact run.
-    pub scenario: Scenario,
+    pub run: RunSpec,
+    /// How its pages are presented, including their headlines.
+    pub staging: BeatStaging,
     pub screen: View,
     /// The time up to which the page plays the run.
     pub at: Time,
@@ -161,7 +156,7 @@ pub struct ResolvedQuestion {
     /// The index of the right option.
     pub right: usize,
     /// The run shown with the answer; `None` continues the beat's run.
-    pub reveal_run: Option<Scenario>,
+    pub reveal_run: Option<RunSpec>,
     /// The time up to which the answer page plays its run.
     pub reveal_at: Time,
     /// The narration of the answer page.
@@ -169,16 +164,50 @@ pub struct ResolvedQuestion {
 }
 
 impl Lesson {
+    /// Parses and validates a lesson file.
+    ///
+    /// # Errors
+    ///
+    /// Returns all errors in file order. If the JSON or the chapter structure is invalid, the beats are not checked.
+    pub fn from_json(text: &str) -> Result<Self, json::Errors> {
+        check::parse(text)
+    }
+
+    /// The lesson that comes with the program, about a payment.
+    pub fn built_in() -> Self {
+        static LESSON: LazyLock<Lesson> =
+            LazyLock::new(|| Lesson::about(&Task::default()).expect("the built-in lesson passes its check"));
+        LESSON.clone()
+    }
+
+    /// The built-in lesson about another task.
+    ///
+    /// # Errors
+    ///
+    /// The task's arguments are so large that the lesson exceeds the size limit of a file.
+    pub fn about(task: &Task) -> Result<Self, json::Errors> {
+        Self::from_json(&full_text(task))
+    }
+
     /// The lesson without its extra chapters. Empty if all chapters are extra.
     #[must_use]
     pub fn short(mut self) -> Self {
+        let extra_before = |end: usize| self.chapters[..end].iter().filter(|chapter| chapter.extra).count();
+        self.main_chapters -= extra_before(self.main_chapters);
         self.beats.retain(|beat| !self.chapters[beat.chapter].extra);
         for beat in &mut self.beats {
-            let skipped_before = self.chapters[..beat.chapter].iter().filter(|chapter| chapter.extra).count();
-            beat.chapter -= skipped_before;
+            beat.chapter -= extra_before(beat.chapter);
+            beat.staging.chapter_duration = beat.staging.short_chapter_duration;
         }
         self.chapters.retain(|chapter| !chapter.extra);
         self
+    }
+}
+
+impl ResolvedBeat {
+    /// The task of the beat's run.
+    pub fn task(&self) -> &Task {
+        &self.run.settings().task
     }
 }
 

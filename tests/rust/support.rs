@@ -6,8 +6,8 @@ pub(crate) mod generators;
 pub(crate) mod releases;
 pub(crate) mod text;
 
+use retryscope::lesson::BeatStaging;
 use retryscope::lesson::Lesson;
-use retryscope::lesson::Talk;
 use retryscope::model::Scenario;
 use retryscope::search::map::Map;
 use retryscope::trace::Trace;
@@ -55,9 +55,12 @@ pub(crate) fn spec_of(scenario: &Scenario) -> RunSpec {
 
 /// The built-in lesson without its staging, and without its advanced chapters.
 pub(crate) fn main_lesson() -> Lesson {
-    let Talk { mut lesson, main_chapters, .. } = Talk::built_in();
-    lesson.chapters.truncate(main_chapters);
-    lesson.beats.retain(|beat| beat.chapter < main_chapters);
+    let mut lesson = Lesson::built_in();
+    lesson.chapters.truncate(lesson.main_chapters);
+    lesson.beats.retain(|beat| beat.chapter < lesson.main_chapters);
+    for beat in &mut lesson.beats {
+        beat.staging = BeatStaging::default();
+    }
     lesson
 }
 

@@ -4,8 +4,8 @@
 //! example, if the service takes no keys, no client survives a [copy](crate::model#terms) of its request. The command
 //! then gets `--no-copies`.
 
+use super::Advice;
 use super::limits::with_affordable_pauses;
-use super::spec::SpecAdvice;
 use crate::model::spec::{PinOptions, RunSpec};
 use crate::recipe::fix::service::ServiceChange;
 use crate::search::extra::priority::key_expiry_margin;
@@ -37,7 +37,7 @@ enum SearchVerdict {
     Incomplete,
 }
 
-impl SpecAdvice {
+impl Advice {
     /// The first of these searches that the recommended policy passes with today's service, if any:
     ///
     /// | Search | Faults |
@@ -50,7 +50,7 @@ impl SpecAdvice {
         let bounds = with_affordable_pauses(self.bounds(), &recommended_run);
 
         // If the recommended policy is safe without a change to the service, no fault has to be left out.
-        if self.results().is_recommendation_safe() {
+        if self.is_recommendation_safe() {
             return Some(CiSearch { bounds, skips_copies: false, replaces_incomplete_search: false });
         }
 

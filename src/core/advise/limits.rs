@@ -1,6 +1,6 @@
 //! How many faults `retryscope advise` tries. A user waits for the verdict, so the search has to stay small.
 
-use super::spec::SpecAdvice;
+use super::Advice;
 use crate::model::Scenario;
 use crate::model::fault::OutageResponse;
 use crate::model::spec::RunSpec;
@@ -42,7 +42,7 @@ pub const TOO_LONG: &str = "found runs that are too long to search, allowed: few
 /// [`TOO_LONG`], with a number of attempts at which the search is small enough.
 pub fn describe_refusal(spec: &RunSpec) -> String {
     let is_affordable_with = |attempts: u32, keeps_sdk: bool| {
-        SpecAdvice::is_affordable(&spec.edited(|scenario| {
+        Advice::is_affordable(&spec.edited(|scenario| {
             for strategy in scenario.strategies_mut() {
                 strategy.max_attempts = Attempts::new(attempts.min(strategy.max_attempts.get()));
                 strategy.transport.take_if(|_| !keeps_sdk);

@@ -11,30 +11,30 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
+use super::Remedy;
 use super::limits::search_bounds;
 use super::rewording::try_add_rewording;
 use super::searched::searched_spec;
-use super::{Remedy, released};
 use crate::model::Text;
 use crate::model::spec::RunSpec;
 use crate::recipe::fix::{Changes, with_client_following_recipe};
-use crate::search::fix::Fix;
+use crate::search::fix::SweepResult;
 use crate::search::safety::sweep;
 
 pub(super) struct RecipeTrial {
     /// What has to change for the client to be safe. `Remedy::None` if even the recipe does not pass the check.
     pub(super) remedy: Remedy,
     /// The changed client, if it is not enough on its own. It is still the policy to use against today's service.
-    pub(super) stopgap: Option<Fix>,
+    pub(super) stopgap: Option<SweepResult>,
 }
 
 pub(super) fn try_recipe(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> RecipeTrial {
-    let client_only = checked_policy(&spec_with_fixed_client(spec), stop, progress);
-    let client_passes = client_only.swept.passes();
+    let client_only = check(&spec_with_fixed_client(spec), stop, progress);
+    let client_passes = client_only.passes();
 
     let changes = Changes::for_run(spec);
     if changes.changes_service() {
-        let remedy = try_with_fixed_service(spec, &changes, stop, progress);
+        let remedy = try_with_fixed_service(&changes, stop, progress);
         return RecipeTrial { remedy, stopgap: Some(client_only) };
     }
 
@@ -51,17 +51,12 @@ pub(super) fn spec_with_fixed_client(spec: &RunSpec) -> RunSpec {
 }
 
 /// The second check, in which both the client and the service have changed.
-fn try_with_fixed_service(spec: &RunSpec, changes: &Changes, stop: &AtomicBool, progress: &AtomicU64) -> Remedy {
-    let fixed_spec = changes.spec_with_all_changes();
-    let policy = checked_policy(&prepared_for_safety_check(&fixed_spec), stop, progress);
+fn try_with_fixed_service(changes: &Changes, stop: &AtomicBool, progress: &AtomicU64) -> Remedy {
+    let results = check(&prepared_for_safety_check(&changes.spec_with_all_changes()), stop, progress);
 
     // The service's changes are advised in order to stop duplicates and false reports, so `is_harmless` is enough.
     // `passes` would also reject a client that asks a person even if nothing fails.
-    if policy.swept.is_harmless() {
-        released::service_remedy(spec, &fixed_spec, &changes.service_changes(), policy)
-    } else {
-        Remedy::None
-    }
+    if results.is_harmless() { Remedy::Service } else { Remedy::None }
 }
 
 fn prepared_for_safety_check(spec: &RunSpec) -> RunSpec {
@@ -74,9 +69,7 @@ fn prepared_for_safety_check(spec: &RunSpec) -> RunSpec {
     try_add_rewording(&named).unwrap_or(named)
 }
 
-/// Pairs the changed client's strategy with the results of its safety check.
-pub(super) fn checked_policy(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> Fix {
-    let check = sweep::check(spec, &search_bounds(spec), stop, progress);
-    // `Fix` is a released type that cannot hold a pinned key, so it gets the most similar plain strategy.
-    Fix { strategy: released::closest_scenario(spec).strategy, swept: check }
+/// The safety check of a changed client.
+pub(super) fn check(spec: &RunSpec, stop: &AtomicBool, progress: &AtomicU64) -> SweepResult {
+    sweep::check(spec, &search_bounds(spec), stop, progress)
 }

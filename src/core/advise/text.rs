@@ -1,6 +1,6 @@
 //! The verdict of `retryscope advise` in a few lines. The [ticket](super::ticket) has the whole advice.
 
-use super::spec::{SpecAdvice, without_fault_or_expectations};
+use super::{Advice, without_fault_or_expectations};
 use crate::model::Scenario;
 use crate::model::contract::Keys;
 use crate::model::kind::words;
@@ -14,7 +14,7 @@ use crate::search::fix::SweepResult;
 use crate::search::safety::assumed::{crash_hint, describe_harm};
 use crate::trace::OutcomeKind;
 
-impl SpecAdvice {
+impl Advice {
     /// The verdict, followed by its details.
     ///
     /// | Verdict | Its lines, in order |
@@ -26,7 +26,7 @@ impl SpecAdvice {
     /// The verdict rests on the [safety check](crate::search#terms). Each assumption that the policy relies on becomes
     /// a clause of "Safe, if …".
     pub fn verdict_lines(&self) -> Vec<String> {
-        if self.current_policy_results().passes() { self.lines_if_safe() } else { self.lines_if_unsafe_or_unknown() }
+        if self.current.passes() { self.lines_if_safe() } else { self.lines_if_unsafe_or_unknown() }
     }
 
     fn lines_if_safe(&self) -> Vec<String> {
@@ -100,7 +100,7 @@ impl SpecAdvice {
 
     /// The first line of the verdicts "Not safe" and "Unknown".
     pub(super) fn negative_verdict(&self) -> String {
-        let results = self.current_policy_results();
+        let results = &self.current;
         if let Some(problem_without_faults) = why_it_never_completes(&self.searched_spec(), results) {
             return format!("Not safe. {problem_without_faults}");
         }
@@ -122,7 +122,7 @@ impl SpecAdvice {
     /// What "safe" promises for this policy.
     fn meaning_of_safe(&self) -> String {
         let promise = "It causes no duplicate and no false report.";
-        let may_ask_person = self.current_policy_results().escalations > 0;
+        let may_ask_person = self.current.escalations > 0;
         if may_ask_person { format!("{promise} {PERSON_MUST_WAIT_SENTENCE}") } else { promise.to_owned() }
     }
 

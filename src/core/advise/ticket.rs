@@ -34,7 +34,7 @@ mod procedure;
 
 use std::collections::BTreeSet;
 
-use super::spec::SpecAdvice;
+use super::Advice;
 use crate::model::text::capital;
 use crate::recipe::fix::{Changes, FixStep, longest_request_time};
 use crate::search::assumption::if_clause_suffix;
@@ -105,11 +105,11 @@ impl TicketLine {
     }
 }
 
-impl SpecAdvice {
+impl Advice {
     /// Writes the ticket. That takes a few hundred simulated runs, so a screen should keep the result.
     pub fn ticket(&self) -> Ticket {
         let own_run = self.spec();
-        let changes = if self.results().is_safe() { self.changes() } else { Some(Changes::for_run(own_run)) };
+        let changes = if self.is_safe() { self.changes() } else { Some(Changes::for_run(own_run)) };
         let client_changes = changes.as_ref().map(Changes::client_changes).unwrap_or_default();
         let recommended = changes.as_ref().map_or_else(|| own_run.clone(), Changes::spec_with_client_changes);
 

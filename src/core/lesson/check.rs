@@ -20,9 +20,7 @@ mod stop;
 use super::form::{Beat, ChapterOutline, Future, Outline, ScreenName};
 use super::limits::{self, Limit};
 use super::presentation::hides_picture;
-use super::{
-    BeatStaging, Chapter, Finding, Lesson, MarkedRun, ResolvedBeat, Staging, Talk, earlier, paragraph, template,
-};
+use super::{Chapter, Finding, Lesson, MarkedRun, ResolvedBeat, Staging, earlier, paragraph, template};
 use crate::model::by_name::Preset as _;
 use crate::model::{Fault, Strategy, Task, Text, json};
 use runs::{InheritedRun, RunIndex, SimulatedRun};
@@ -34,41 +32,39 @@ const BEATS_MAX: usize = 500;
 
 const SENTENCES_MAX: usize = 2;
 
-/// Parses and validates a lesson. Use [`Talk::from_json`] to get the staging of its beats too.
-///
-/// # Errors
-///
-/// Returns all errors in file order. If the JSON or the chapter structure is invalid, the beats are not checked.
-pub fn from_str(text: &str) -> Result<Lesson, json::Errors> {
-    parse_talk(text).map(|talk| talk.lesson)
-}
-
-/// A [`Talk`] is a [`Lesson`] with the staging of each beat. `Lesson` is released, so it cannot gain that field.
-pub(super) fn parse_talk(text: &str) -> Result<Talk, json::Errors> {
+pub(super) fn parse(text: &str) -> Result<Lesson, json::Errors> {
     let text = template::fill_if_template(text)?;
     let document = json::Document::parse_authored(&text)?;
     // The outline is the lesson without the content of its beats. `resolve` reads the beats one by one, so that a bad
     // beat does not hide the others.
     let outline: Outline = document.read()?;
-    let Resolver { beats, mut stagings, errors, .. } = resolve(&outline, &document);
+    let Resolver { mut beats, errors, .. } = resolve(&outline, &document);
     if !errors.is_empty() {
         let errors_with_line_numbers = document.placed(errors.into());
         return Err(errors_with_line_numbers);
     }
     // Earlier releases had no pinned key, so their lessons imitated one with `per-intent`. Give those runs a real one.
-    earlier::upgrade_imitated_pins(&mut stagings);
+    earlier::upgrade_imitated_pins(&mut beats);
 
     let Outline { title, about, chapters, .. } = outline;
-    // An `advanced` chapter is optional, and goes last. An `extra` one keeps its place, but `--short` skips it.
-    let is_advanced: Vec<bool> = chapters.iter().map(|chapter| chapter.advanced).collect();
-    let chapters = chapters
-        .into_iter()
-        .map(|ChapterOutline { title, extra, beat_count, .. }| Chapter { title, extra, beats: beat_count })
-        .collect();
-    Ok(Talk::with_advanced_chapters_last(Lesson { title, about, chapters, beats }, stagings, &is_advanced))
+    // A file may list the talk's closing page after the advanced chapters, so move those last. If only the middle one
+    // of three chapters is advanced, `old_indices` is [0, 2, 1].
+    let (advanced, main): (Vec<usize>, Vec<usize>) = (0..chapters.len()).partition(|index| chapters[*index].advanced);
+    let main_chapters = main.len();
+    let old_indices = [main, advanced].concat();
+    for beat in &mut beats {
+        beat.chapter = old_indices.iter().position(|old| *old == beat.chapter).expect("every chapter is listed");
+    }
+    beats.sort_by_key(|beat| beat.chapter);
+
+    let chapters = old_indices.iter().map(|old| {
+        let ChapterOutline { title, extra, beat_count, .. } = &chapters[*old];
+        Chapter { title: title.clone(), extra: *extra, beats: *beat_count }
+    });
+    Ok(Lesson { title, about, chapters: chapters.collect(), main_chapters, beats })
 }
 
-/// Style advice for a lesson file, in file order. Empty if the file cannot be parsed; [`from_str`] reports that.
+/// Style advice for a lesson file, in file order. Empty if the file cannot be parsed; [`Lesson::from_json`] reports that.
 pub fn warnings(text: &str) -> Vec<Finding> {
     findings(text, |Resolver { beats, mut warnings, errors, .. }, document| {
         let guessable = question::guessable_answers(&beats);
@@ -139,8 +135,6 @@ struct Resolver {
     /// The path of each beat that omits `at`, and its index in `beats`.
     beats_without_at: Vec<(String, usize)>,
     beats: Vec<ResolvedBeat>,
-    /// How each of `beats` is presented: its headline, code, hidden columns and the like.
-    stagings: Vec<BeatStaging>,
     errors: Vec<Finding>,
     warnings: Vec<Finding>,
     ineffective_marks: Vec<Finding>,
@@ -190,12 +184,11 @@ impl Resolver {
 
         let Some(run) = self.stated_or_inherited_run(path, &beat) else { return };
         self.warn_if_run_is_borrowed(path, &beat);
-        staging.run = Some(self.runs[run].spec.clone());
         self.check_marks(path, &beat.mark, beat.screen, run);
         self.check_versus_run(path, beat.versus.as_ref(), run);
         let time_if_valid = self.resolve_time(format!("{path}.at"), beat.at.unwrap_or_default(), run);
 
-        // Resolving a question also writes the run and the `stop` of its answer page into `staging`.
+        // Resolving a question also writes the `stop` of its answer page into `staging`.
         let question_result = match beat.question {
             Some(question) => self.resolve_question(path, question, run, time_if_valid, &mut staging).map(Some),
             None => Ok(None),
@@ -214,11 +207,11 @@ impl Resolver {
         if beat.at.is_none() {
             self.beats_without_at.push((path.to_owned(), self.beats.len()));
         }
-        self.stagings.push(staging);
         self.beats.push(ResolvedBeat {
             chapter: chapter_index,
             title: chapter.title.clone(),
-            scenario: self.runs[run].spec.to_scenario(),
+            run: self.runs[run].spec.clone(),
+            staging,
             screen: beat.screen.view(),
             at,
             hidden: beat.future == Future::Hidden,

@@ -5,25 +5,22 @@
 //!
 //! The upgrade gives that run a real record and a real rewording, but only if none of its events changes.
 
-use super::BeatStaging;
+use super::ResolvedBeat;
 use crate::model::circumstance::{Circumstance, Rewording};
 use crate::model::spec::RunSpec;
 use crate::model::strategy::KeySource;
 use crate::model::{Scenario, Text};
 
-pub(super) fn upgrade_imitated_pins(beats: &mut [BeatStaging]) {
+pub(super) fn upgrade_imitated_pins(beats: &mut [ResolvedBeat]) {
     // A caption does not say which argument is reworded, so the upgrade borrows a rewording from another page, whose
     // strategy has a drift such as `{"description": "Bill for March"}`.
-    let scenarios = beats.iter().filter_map(|beat| old_format_scenario(beat.run.as_ref()?));
+    let scenarios = beats.iter().filter_map(|beat| old_format_scenario(&beat.run));
     let mut rewordings: Vec<Rewording> = scenarios.filter_map(Scenario::rewording_of_strategy).collect();
     rewordings.dedup();
 
     for beat in beats {
-        if let Some(run) = &mut beat.run {
-            let captions = &beat.page.model;
-            upgrade_run(run, captions, &rewordings);
-        }
-        if let Some(run) = &mut beat.answer_run {
+        upgrade_run(&mut beat.run, &beat.staging.page.model, &rewordings);
+        if let Some(run) = beat.question.as_mut().and_then(|question| question.reveal_run.as_mut()) {
             // An answer page with a separate run has no captions.
             upgrade_run(run, &[], &rewordings);
         }

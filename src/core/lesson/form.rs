@@ -7,14 +7,14 @@ use std::fmt;
 use std::marker::PhantomData;
 
 use serde::de::value::SeqAccessDeserializer;
-use serde::de::{IntoDeserializer as _, SeqAccess, Visitor};
+use serde::de::{IgnoredAny, IntoDeserializer as _, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use strum::Display;
 
 use super::moment::{Moment, NthEvent};
 use super::run_task::RunTask;
 use super::staging::{Bar, Comparison};
-use super::{Chat, Choice, Code, MarkedRun, Pane, Roles, Versus, View, count_beats};
+use super::{Chat, Choice, Code, MarkedRun, Pane, Roles, Versus, View};
 use crate::model::by_name::present;
 use crate::model::spec::file::SpecFile;
 use crate::model::{SimDuration, Task, Text};
@@ -63,6 +63,11 @@ pub(super) struct ChapterOutline {
     #[serde(rename = "beats", deserialize_with = "count_beats")]
     #[cfg_attr(feature = "schema", schemars(with = "Vec<Beat>"))]
     pub(super) beat_count: usize,
+}
+
+/// Counts the beats without parsing them.
+fn count_beats<'de, D: Deserializer<'de>>(deserializer: D) -> Result<usize, D::Error> {
+    Vec::<IgnoredAny>::deserialize(deserializer).map(|beats| beats.len())
 }
 
 /// One step of a lesson: a view of a run and its narration.

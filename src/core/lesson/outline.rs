@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use super::{Code, Listing, Talk};
+use super::{Code, Lesson, Listing};
 use crate::model::Text;
 use crate::recipe::STEPS;
 
@@ -11,7 +11,7 @@ use crate::recipe::STEPS;
 pub fn code_outline() -> &'static Listing {
     static OUTLINE: LazyLock<Listing> = LazyLock::new(|| {
         // Only code that is written in the lesson file has a listing. Other code is generated from the run.
-        let pages = Talk::built_in().staging.into_iter().map(|entry| entry.page);
+        let pages = Lesson::built_in().beats.into_iter().map(|beat| beat.staging.page);
         let mut listings = pages.filter_map(|page| match page.code {
             Some(Code::Own(listing)) => Some(listing),
             Some(Code::Harness | Code::Service) | None => None,

@@ -70,16 +70,6 @@ pub const fn has_progress_bar(page: &Staging) -> bool {
     page.has_progress_bar
 }
 
-/// The run of a beat. `None` if the staging did not come from a file.
-pub const fn run(beat: &BeatStaging) -> Option<&RunSpec> {
-    beat.run.as_ref()
-}
-
-/// The run of a beat's answer page, if it has its own.
-pub const fn answer_run(beat: &BeatStaging) -> Option<&RunSpec> {
-    beat.answer_run.as_ref()
-}
-
 /// The second run of a page that shows two: the main run under another fault.
 pub fn versus_run(versus: &Versus, main_run: &RunSpec) -> RunSpec {
     main_run.with_fault(versus.fault.clone())

@@ -4,7 +4,7 @@
 //! so words such as "charge" are replaced instead.
 
 use super::template::fill_built_in;
-use super::{Talk, quizzes};
+use super::{Lesson, quizzes};
 use crate::model::circumstance::Rewording;
 use crate::model::{Effect, Task, Text};
 
@@ -19,12 +19,12 @@ const PAYMENT_PHRASES: [(&str, &str); 5] = [
 
 /// The quiz that the menu opens, with `task` in every run and sentence. If `task` is too large for a lesson file, the
 /// quiz is about the default task. Without the lesson's `rewording`, one is generated.
-pub fn quiz_about(task: &Task, rewording: Option<&Rewording>) -> Talk {
+pub fn quiz_about(task: &Task, rewording: Option<&Rewording>) -> Lesson {
     let [pre_test, _post_test] = quizzes();
     let wordings = rewording.and_then(|rewording| rewording.wordings_for(task));
-    Talk::from_json(&fill_built_in(pre_test, task, wordings))
+    Lesson::from_json(&fill_built_in(pre_test, task, wordings))
         // `from_json` fills any remaining placeholders from the default task.
-        .or_else(|_| Talk::from_json(pre_test))
+        .or_else(|_| Lesson::from_json(pre_test))
         .expect("the built-in quiz is valid")
 }
 

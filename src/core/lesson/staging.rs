@@ -7,7 +7,6 @@ use serde::{Deserialize, Deserializer};
 
 use super::Pane;
 use crate::model::by_name::{present, schema};
-use crate::model::spec::RunSpec;
 use crate::model::{Fault, SimDuration, Text, Time, json};
 
 /// The presentation of a beat's pages. A beat has one page, or two if it asks a question.
@@ -18,15 +17,11 @@ pub struct BeatStaging {
     pub page: Staging,
     /// The answer page. It is unused if the beat has no question.
     pub answer: Staging,
-    /// The beat's exact run, including its circumstances and any pinned or hashed key.
-    pub(crate) run: Option<RunSpec>,
-    /// The run of the answer page. `None` continues the beat's run.
-    pub(crate) answer_run: Option<RunSpec>,
     /// The presenter note of the answer, if it has its own.
     pub(crate) answer_note: Option<Text>,
     /// The time planned for the beat's whole chapter.
     pub(crate) chapter_duration: Option<SimDuration>,
-    /// The time that replaces `chapter_duration` in [`Talk::short`](super::Talk::short).
+    /// The time that replaces `chapter_duration` in [`Lesson::short`](super::Lesson::short).
     pub(crate) short_chapter_duration: Option<SimDuration>,
 }
 

@@ -1,7 +1,7 @@
 //! Reloads the scenario file, and hands out requests to save. The app does no I/O: its caller watches, reads and writes
 //! the files.
 
-use retryscope_core::internal::advise::SpecAdvice;
+use retryscope_core::advise::Advice;
 use retryscope_core::internal::spec::RunSpec;
 
 use super::App;
@@ -111,7 +111,7 @@ impl App {
     }
 
     /// The advice that Ctrl-S saves on the Advice screen, once its search has ended.
-    pub fn advice_to_save(&self) -> Option<SpecAdvice> {
+    pub fn advice_to_save(&self) -> Option<Advice> {
         self.advice_state()?.advice_for_real_client()
     }
 }

@@ -3,9 +3,9 @@
 //! The truth comes from the ledger of the same file with the longest horizon.
 
 use regex_lite::Regex;
+use retryscope::advise::Advice;
 use retryscope::model::SimDuration;
 use retryscope::trace::{OutcomeKind, Trace, Verdict};
-use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::caveat;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::search::fix::NEVER;
@@ -199,7 +199,7 @@ fn the_retention_and_the_wait_of_the_advice_cover_the_files_own_fault() {
                 && with_retention(file, "forever".to_owned()) == Verdict::ExactlyOnce
         };
         for file in sampled(files_with(kind).into_iter().filter(has_expired_key), 12) {
-            let ticket = SpecAdvice::advise(&spec_of(&file), &NEVER).ticket().text();
+            let ticket = Advice::advise(&spec_of(&file), &NEVER).ticket().text();
 
             // If only the client sends late, the advice shortens the key's lifetime instead.
             let is_network_late = matches!(kind, LongTime::Lease | LongTime::Copy | LongTime::Request);
@@ -320,7 +320,7 @@ fn a_refusal_of_advise_names_a_number_of_attempts_that_it_accepts() {
 
     refusal.assert_rejected();
     let named = Regex::new(r"at most (\d+) for each agent").unwrap().captures(&refusal.stderr).expect("a number");
-    assert!(SpecAdvice::is_affordable(&spec_of(&with_attempts(named[1].parse().unwrap()))));
+    assert!(Advice::is_affordable(&spec_of(&with_attempts(named[1].parse().unwrap()))));
 }
 
 #[test]

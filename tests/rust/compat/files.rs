@@ -15,7 +15,7 @@ fn lessons_keep_every_chapter_and_sentence() {
     for release in releases::all() {
         for name in ["files/lesson.json", "files/lesson-starter.json"] {
             let text = read(release, name);
-            let opened = lesson::from_str(&text).unwrap_or_else(|errors| panic!("{release}/{name}: {errors}"));
+            let opened = lesson::Lesson::from_json(&text).unwrap_or_else(|errors| panic!("{release}/{name}: {errors}"));
             let stored: Value = serde_json::from_str(&text).unwrap();
             let chapters = stored["chapters"].as_array().unwrap();
             let beats: Vec<&Value> = chapters.iter().flat_map(|chapter| chapter["beats"].as_array().unwrap()).collect();

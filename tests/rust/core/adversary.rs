@@ -7,9 +7,9 @@ use proptest::prelude::*;
 use proptest::sample::{Index, select};
 use proptest::strategy::ValueTree as _;
 use proptest::test_runner::TestRunner;
+use retryscope::advise::Advice;
 use retryscope::search::fix::NEVER;
 use retryscope::trace::{Report, Trace};
-use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
@@ -141,8 +141,8 @@ fn is_broken(run: &Trace) -> bool {
 
 /// The line "Not tested", if the policy is valid and approved.
 fn limits_of_approval(policy: &Value) -> Option<String> {
-    let spec = RunSpec::from_json(&policy.to_string()).ok().filter(SpecAdvice::is_affordable)?;
-    let lines = SpecAdvice::judge(&spec, &NEVER).verdict_lines();
+    let spec = RunSpec::from_json(&policy.to_string()).ok().filter(Advice::is_affordable)?;
+    let lines = Advice::judge(&spec, &NEVER).verdict_lines();
     lines[0].starts_with("Safe").then(|| lines.iter().find(|line| line.starts_with("Not tested")).unwrap().clone())
 }
 

@@ -8,11 +8,11 @@ use retryscope::model::by_name::Preset;
 use retryscope::model::contract::{InProgress, Retention};
 use retryscope::model::strategy::{Attempts, KeySource, OnExhausted, Reaction, SuccessCache, Verify};
 use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy, gallery};
-use retryscope::search::fix::{Fix, NEVER, is_unsafe};
+use retryscope::search::fix::{NEVER, is_unsafe};
 use retryscope::search::{Bounds, Forbid};
 use retryscope::sim::simulate;
 use retryscope::trace::{OutcomeKind, Payload};
-use retryscope_core::internal::advise::{SpecAdvice, all_questions};
+use retryscope_core::internal::advise::all_questions;
 use retryscope_core::internal::circumstance::CircumstanceKind;
 use retryscope_core::internal::report::{ReportLength, advice_report};
 use retryscope_core::internal::spec::RunSpec;
@@ -25,28 +25,40 @@ use serde_json::json;
 
 use crate::support::{self, effort};
 
-fn advise(scenario: &Scenario) -> SpecAdvice {
-    SpecAdvice::advise(&RunSpec::from_scenario(scenario.clone()), &NEVER)
+fn advise(scenario: &Scenario) -> Advice {
+    Advice::advise(&RunSpec::from_scenario(scenario.clone()), &NEVER)
 }
 
-fn judge(scenario: &Scenario) -> SpecAdvice {
-    SpecAdvice::judge(&RunSpec::from_scenario(scenario.clone()), &NEVER)
+fn judge(scenario: &Scenario) -> Advice {
+    Advice::judge(&RunSpec::from_scenario(scenario.clone()), &NEVER)
 }
 
 /// Advice whose results were not searched for this scenario.
-fn with_results(results: Advice) -> SpecAdvice {
-    SpecAdvice::new(RunSpec::from_scenario(results.scenario.clone()), results)
+fn without_remedy(stand_in: &Advice, scenario: Scenario) -> Advice {
+    let mut advice = stand_in.for_equivalent_run(RunSpec::from_scenario(scenario));
+    advice.remedy = Remedy::None;
+    advice
 }
 
-fn is_safe_when_judged_again(advice: &SpecAdvice) -> bool {
-    SpecAdvice::judge(&advice.recommended_spec(), &NEVER).results().is_safe()
+/// The recommended strategy, which must be enough to make the client safe.
+fn fixed_strategy(advice: &Advice) -> Strategy {
+    assert!(matches!(advice.remedy, Remedy::Policy(_)), "{}", fix_summary(advice));
+    advice.recommended_spec().settings().strategy.clone()
 }
 
-fn verdict(advice: &SpecAdvice) -> String {
+fn with_fixed_service(advice: &Advice) -> RunSpec {
+    advice.changes().expect("changes").spec_with_all_changes()
+}
+
+fn is_safe_when_judged_again(advice: &Advice) -> bool {
+    Advice::judge(&advice.recommended_spec(), &NEVER).is_safe()
+}
+
+fn verdict(advice: &Advice) -> String {
     advice.verdict_lines().join(" ")
 }
 
-fn fix_summary(advice: &SpecAdvice) -> String {
+fn fix_summary(advice: &Advice) -> String {
     advice.ticket().fix_lines("").join(" ")
 }
 
@@ -80,7 +92,7 @@ fn answered(scenario: &Scenario, question: &str, answer: &str) -> Scenario {
 }
 
 /// The index of the first item of the checklist that has these words.
-fn position(advice: &SpecAdvice, words: &str) -> Option<usize> {
+fn position(advice: &Advice, words: &str) -> Option<usize> {
     advice.ticket().checklist().iter().position(|item| item.contains(words))
 }
 
@@ -112,7 +124,7 @@ fn a_preset_contract_keeps_its_name_until_an_answer_changes_it() {
     // Changing an answer and changing it back restores the name.
     let mut app = App::new(&stripe, LessonState::built_in(), Appearance::default()).expect("a short run");
     app.perform(Action::Advise);
-    let named = |app: &App| app.advice_state().expect("open").scenario().contract == stripe.contract;
+    let named = |app: &App| app.advice_state().expect("open").spec().base_scenario().contract == stripe.contract;
     for (key, is_named) in [(Direction::Down, true), (Direction::Right, false), (Direction::Left, true)] {
         app.perform(Action::Move(key));
         assert_eq!(named(&app), is_named, "{key:?}");
@@ -140,25 +152,22 @@ fn the_verdict_and_the_fix_agree_with_a_deeper_exhaustive_search() {
         let scenario = answers.iter().fold(scenario, |scenario, (ask, text)| answered(&scenario, ask, text));
         let advice = advise(&scenario);
         let found = explored(advice.spec());
-        assert_eq!(advice.results().is_safe(), found.forbidden == 0, "{contract} {answers:?}");
+        assert_eq!(advice.is_safe(), found.forbidden == 0, "{contract} {answers:?}");
         if let Some(wrong) = advice.counterexample() {
             let run = wrong.simulate().expect("a short run");
             assert!(!run.worst().is_honest());
             assert_eq!(Some(wrong.settings().fault.plan.len()), found.smallest.map(|smallest| smallest.plan.len()));
         }
-        match &advice.results().mend {
+        match &advice.remedy {
             Remedy::Policy(_) => {
                 let found = explored(&advice.recommended_spec());
                 assert_eq!(found.forbidden, 0, "{}", fix_summary(&advice));
             }
-            Remedy::Answers { scenario, mend: fix, .. } => {
-                let found = explored(&RunSpec::from_scenario(Scenario {
-                    strategy: fix.strategy.clone(),
-                    ..(**scenario).clone()
-                }));
+            Remedy::Service => {
+                let found = explored(&with_fixed_service(&advice));
                 assert_eq!(found.forbidden, 0, "{}", fix_summary(&advice));
             }
-            Remedy::Unneeded => assert!(advice.results().is_safe()),
+            Remedy::Unneeded => assert!(advice.is_safe()),
             Remedy::None => panic!("{contract} {answers:?}: {}", fix_summary(&advice)),
         }
     }
@@ -173,9 +182,11 @@ fn sdk_retries_do_not_hide_an_unsafe_client() {
         let scenario = default_scenario(Contract::preset("keyed").expect("a preset"));
         let scenario = answered(&scenario, "tries", "three-asks");
         let advice = advise(&answered(&answered(&scenario, "client-key", key), "waits", waits));
-        assert_eq!(advice.results().is_safe(), is_safe, "{waits} {key}: {}", verdict(&advice));
-        let Remedy::Policy(Fix { strategy, .. }) = &advice.results().mend else { continue };
-        assert_eq!(strategy.key, KeySource::PerIntent, "{waits}: {}", fix_summary(&advice));
+        assert_eq!(advice.is_safe(), is_safe, "{waits} {key}: {}", verdict(&advice));
+        if is_safe {
+            continue;
+        }
+        assert!(fixed_strategy(&advice).key.pin_options().is_some(), "{waits}: {}", fix_summary(&advice));
         let bounds = Bounds { faults: if effort::is_thorough() { 3 } else { 2 }, ..Bounds::default() };
         let found = advice.recommended_spec().exploration(bounds, Forbid::USUAL.to_vec()).finish();
         assert_eq!(found.forbidden, 0, "the deeper search disagrees: {}", fix_summary(&advice));
@@ -191,10 +202,10 @@ fn the_fix_keeps_the_attempts_and_avoids_look_alike_lookups() {
             "fault": "none", "contract": "stripe-v1",
         });
         let advice = advise(&Scenario::from_json(&file.to_string()).expect("a scenario"));
-        let Remedy::Policy(fix) = &advice.results().mend else { panic!("{}", fix_summary(&advice)) };
+        let fixed = fixed_strategy(&advice);
         let steps = advice.ticket().checklist();
         assert!(steps[0].starts_with("1. Before sending"), "{steps:?}");
-        assert_eq!((fix.strategy.verify, fix.strategy.max_attempts.get()), (Verify::None, 4));
+        assert_eq!((fixed.verify, fixed.max_attempts.get()), (Verify::None, 4));
     }
 }
 
@@ -215,9 +226,9 @@ fn a_policy_that_is_always_refused_is_not_safe() {
     let scenario = default_scenario(Contract::preset("keyed").expect("a preset"));
     let scenario = answered(&answered(&scenario, "keys", "required"), "client-key", "none");
     let advice = advise(&scenario);
-    assert!(!advice.results().is_safe() && advice.results().now.never_works.is_some(), "{}", verdict(&advice));
-    let Remedy::Policy(fix) = &advice.results().mend else { panic!("{}", fix_summary(&advice)) };
-    assert_eq!(fix.strategy.key, KeySource::PerIntent);
+    assert!(!advice.is_safe() && advice.current.never_works.is_some(), "{}", verdict(&advice));
+    let fixed = fixed_strategy(&advice);
+    assert!(fixed.key.pin_options().is_some());
     // Nor is it the least harmful policy.
     let both =
         [("keys", "required"), ("running", "both"), ("lookup", "no"), ("repeat", "conflict"), ("above", "restart")];
@@ -227,7 +238,7 @@ fn a_policy_that_is_always_refused_is_not_safe() {
         advise(&narrowed(scenario))
     };
     let advice = summary(&both);
-    assert!(!advice.results().is_recommendation_safe());
+    assert!(!advice.is_recommendation_safe());
     assert_ne!(
         advice.recommended_spec().simulate().expect("a short run").tally().charges,
         0,
@@ -248,7 +259,7 @@ fn a_policy_that_depends_on_jitter_is_not_reported_as_never_working() {
     let contract = r#"{"processing": "5s", "inProgress": "wait"}"#;
     let text = format!(r#"{{"strategy": {strategy}, "fault": "none", "contract": {contract}}}"#);
     let judged = judge(&Scenario::from_json(&text).expect("a scenario"));
-    assert!(judged.results().is_safe() && judged.results().now.escalations > 0, "{}", verdict(&judged));
+    assert!(judged.is_safe() && judged.current.escalations > 0, "{}", verdict(&judged));
     assert!(verdict(&judged).contains("Not tested: more faults, other crashes"), "{}", verdict(&judged));
 }
 
@@ -258,7 +269,7 @@ fn lookup_by_key_is_only_recommended_if_the_service_supports_it() {
     for contract in effort::sampled(Contract::all(), 5) {
         let by_key = contract.reads.by_key;
         let advice = advise(&default_scenario(contract));
-        let fixed = advice.recommended_scenario();
+        let fixed = advice.approximate_recommendation();
         assert!(by_key || fixed.strategy.verify != Verify::ByKey, "{}: {}", fixed.contract.name, fix_summary(&advice));
     }
 }
@@ -272,22 +283,14 @@ fn a_service_side_fix_comes_with_the_recipe_for_today() {
         let contract = Contract::preset(contract).expect("a preset");
         let advice = advise(&answered(&default_scenario(contract.clone()), "client-key", "per-attempt"));
         let summary = fix_summary(&advice);
-        let Remedy::Answers { answers, scenario, mend: fix } = &advice.results().mend else { panic!("{summary}") };
-        assert!(answers.len() == 1 && answers[0].is_of_service() && position(&advice, request) > Some(0), "{summary}");
-        assert!(advise::is_same_service(
-            &answers[0].apply(&advice.results().scenario).expect("valid").contract,
-            &scenario.contract
-        ));
-        assert!(judge(&Scenario { strategy: fix.strategy.clone(), ..(**scenario).clone() }).results().is_safe());
+        assert!(matches!(advice.remedy, Remedy::Service) && position(&advice, request) > Some(0), "{summary}");
+        assert!(Advice::judge(&with_fixed_service(&advice), &NEVER).is_safe());
 
         // Today's scenario keeps the service unchanged.
         let today = advice.recommended_spec();
         assert_eq!(today.key_source().pin_options().map(|pin| pin.key_lifetime), lifetime.parse().ok());
-        assert!(today.settings().contract == contract && !advice.results().is_recommendation_safe());
-        assert!(
-            advice.results().meanwhile.as_ref().is_some_and(|today| today.swept.wrongs < advice.results().now.wrongs),
-            "{summary}"
-        );
+        assert!(today.settings().contract == contract && !advice.is_recommendation_safe());
+        assert!(advice.stopgap.as_ref().is_some_and(|today| today.wrongs < advice.current.wrongs), "{summary}");
         assert_eq!(
             advice.counterexample().expect("a run").settings().fault.plan,
             Fault::preset("lost-ack").expect("a preset").plan
@@ -301,8 +304,8 @@ fn a_client_that_times_out_too_soon_gets_a_longer_timeout() {
     scenario.contract.processing = SimDuration::secs(100);
     let advice = advise(&narrowed(scenario));
     assert!(position(&advice, "Raise the timeout to 3 minutes 20 seconds").is_some(), "{}", fix_summary(&advice));
-    assert!(advice.results().is_recommendation_safe() && is_safe_when_judged_again(&advice));
-    assert!(advice.results().meanwhile.is_none(), "a client-side fix exists");
+    assert!(advice.is_recommendation_safe() && is_safe_when_judged_again(&advice));
+    assert!(advice.stopgap.is_none(), "a client-side fix exists");
 }
 
 #[test]
@@ -312,11 +315,11 @@ fn races_restarts_and_sdk_retries_are_taken_into_account() {
         advise(&narrowed(answers.iter().fold(scenario, |scenario, (ask, text)| answered(&scenario, ask, text))))
     };
     let racing = advice(&[("running", "both"), ("client-key", "per-intent")]);
-    assert!(!racing.results().is_safe(), "{}", verdict(&racing));
+    assert!(!racing.is_safe(), "{}", verdict(&racing));
     let keyed = [("repeat", "conflict"), ("client-key", "per-intent")];
     let restarted = advice(&[&keyed[..], &[("lookup", "no"), ("above", "restart"), ("tries", "three-asks")]].concat());
     assert_ne!(
-        SpecAdvice::judge(&restarted.recommended_spec(), &NEVER).results().now.never_works,
+        Advice::judge(&restarted.recommended_spec(), &NEVER).current.never_works,
         Some(retryscope::trace::OutcomeKind::FalseFailure)
     );
     let resent = advice(&[&keyed[..], &[("waits", "sdk-no-key"), ("lookup", "no"), ("tries", "once-asks")]].concat());
@@ -332,14 +335,14 @@ fn a_recommendation_works_without_faults_and_adds_no_restarts() {
         let contract = Contract::preset(contract).expect("a preset");
         let scenario = answered(&default_scenario(contract.clone()), asked, answer);
         let advice = advise(&scenario);
-        let fixed = advice.recommended_scenario();
+        let fixed = advice.approximate_recommendation();
         let summary = fix_summary(&advice);
         let named = format!("{}, {asked}={answer}: {summary}", contract.name);
         let run = advice.recommended_spec().simulate().expect("a short run");
         assert!(run.tally().by_task[0] == 1 && run.worst().is_honest(), "{named}");
         assert!(fixed.strategy.crash.is_none() || scenario.strategy.crash.is_some(), "{named}");
         assert!(fixed.others.len() <= scenario.others.len(), "{named}");
-        assert_eq!(contract.stores_keys(), advice.results().is_recommendation_safe(), "{named}");
+        assert_eq!(contract.stores_keys(), advice.is_recommendation_safe(), "{named}");
     }
 }
 
@@ -348,12 +351,12 @@ fn harmful_policy_behavior_is_removed() {
     for case in effort::sampled([5, 12, 19], 3) {
         let run = advise::without_fault(&gallery::cases().nth(case - 1).expect("a case").1);
         let advice = advise(&run);
-        let fixed = advice.recommended_scenario();
+        let fixed = advice.approximate_recommendation();
         let summary = fix_summary(&advice);
         let change = [(5, "(pin the key)"), (12, "Report the saved outcome"), (19, "Drop the cache")]
             .map(|(of, change)| if of == case { change } else { "" })
             .concat();
-        assert!(matches!(advice.results().mend, Remedy::Policy(_)) && summary.contains(&change), "{case}: {summary}");
+        assert!(matches!(advice.remedy, Remedy::Policy(_)) && summary.contains(&change), "{case}: {summary}");
         let Strategy { drift, on_timeout, memo, .. } = &fixed.strategy;
         assert!(drift.is_none() && *on_timeout != Reaction::Completed && *memo != SuccessCache::ByArguments, "{case}");
         assert_eq!((&fixed.others, &fixed.strategy.crash), (&run.others, &None), "{case}: {summary}");
@@ -368,7 +371,7 @@ fn key_settings_of_a_service_without_keys_do_not_hide_the_fix() {
     let advice = advise(&scenario);
     assert!(position(&advice, "add support for idempotency keys").is_some(), "{}", fix_summary(&advice));
     assert_eq!(
-        advice.recommended_scenario().contract.retention,
+        advice.approximate_recommendation().contract.retention,
         scenario.contract.retention,
         "the file stays true to the service"
     );
@@ -382,10 +385,7 @@ fn a_fix_can_need_two_service_changes() {
     let items = advice.ticket().checklist();
     let first = position(&advice, "keep keys for at least 2 hours").expect("a request to the service");
     assert!(items[first + 1].contains("owner to lock the key"), "{summary}");
-    assert!(
-        summary.contains(&items[first..first + 2].join(" ")) && !advice.results().is_recommendation_safe(),
-        "{summary}"
-    );
+    assert!(summary.contains(&items[first..first + 2].join(" ")) && !advice.is_recommendation_safe(), "{summary}");
 }
 
 #[test]
@@ -395,7 +395,7 @@ fn a_slow_service_calls_for_a_longer_timeout_or_escalation() {
     let waits = advise(&slow);
     let items = waits.ticket().checklist();
     assert!(items.iter().any(|item| item.contains("Raise the timeout to 2 min")), "{items:?}");
-    assert_eq!(waits.recommended_scenario().strategy.verify, Verify::None, "{}", fix_summary(&waits));
+    assert_eq!(waits.approximate_recommendation().strategy.verify, Verify::None, "{}", fix_summary(&waits));
     assert_eq!(items.iter().filter(|item| item.contains("SDK")).count(), 1, "summary once: {items:?}");
     let lock = Retention::For(SimDuration::secs(30));
     let advice = advise(&Scenario { contract: Contract { lock, ..slow.contract.clone() }, ..slow });
@@ -422,7 +422,7 @@ fn the_screen_can_answer_judge_fix_and_play() {
     app.perform(Action::Advise);
     let is_safe = |app: &mut App| {
         app.finish_tasks();
-        app.advice_state().expect("open").told.latest.as_ref().expect("it is known").advice.is_safe()
+        app.advice_state().expect("open").search.latest.as_ref().expect("it is known").advice.is_safe()
     };
     assert!(!is_safe(&mut app));
     for _ in 0..5 {
@@ -463,7 +463,7 @@ fn the_screen_can_answer_judge_fix_and_play() {
     assert!(!is_safe(&mut app) && app.drawn_screen() == Screen::Advice, "the answers are still there");
     // Opening another run prefills the answers from it.
     app.reload_spec(Ok(opened("pinned-intent-key", "lost-ack").trace().spec().clone()));
-    assert_eq!(app.advice_state().expect("open").scenario().strategy.name.as_str(), "pinned-intent-key");
+    assert_eq!(app.advice_state().expect("open").spec().base_scenario().strategy.name.as_str(), "pinned-intent-key");
     assert!(is_safe(&mut app));
 }
 
@@ -543,11 +543,7 @@ fn the_report_after_the_last_attempt_is_checked_for_any_number_of_attempts() {
                 with_strategy(&json!({ "key": "per-intent", "maxAttempts": attempts, "onExhausted": report }));
             let advice = judge(&scenario);
             let outcome = advice.counterexample().map(|run| run.simulate().expect("a short run").worst());
-            assert_eq!(
-                (outcome, advice.results().is_safe()),
-                (expected, expected.is_none()),
-                "{attempts} then {report}"
-            );
+            assert_eq!((outcome, advice.is_safe()), (expected, expected.is_none()), "{attempts} then {report}");
         }
     }
 }
@@ -579,7 +575,7 @@ fn saving_after_previewing_the_fix_keeps_the_original_answers() {
         app.finish_tasks();
     }
     let advice = app.advice_to_save().expect("advice");
-    let fixed = advice.recommended_scenario().strategy;
+    let fixed = advice.approximate_recommendation().strategy;
     assert_eq!((fixed.key, fixed.on_exhausted), (KeySource::PerIntent, OnExhausted::Escalate));
     let markdown = advice_report::markdown(&advice, "retries.json");
     for part in ["- [ ] 1. Before sending, insert", "Report the saved outcome", "Your client sends no key."] {
@@ -612,8 +608,8 @@ fn a_key_hashed_from_reworded_arguments_is_not_safe_and_gets_the_recipe() {
     let hashed = answered(&start, "client-key", "hashed");
     let advice = advise(&hashed);
     assert_eq!(advice.counterexample().expect("a run").simulate().expect("a short run").ledger().len(), 2);
-    let Remedy::Policy(fix) = &advice.results().mend else { panic!("{}", fix_summary(&advice)) };
-    assert!(fix.strategy.drift.is_none() && advice.recommended_spec().key_source().pin_options().is_some());
+    let fixed = fixed_strategy(&advice);
+    assert!(fixed.drift.is_none() && fixed.key.pin_options().is_some());
     // Any other answer about the key takes the rewording back.
     for key in ["none", "per-attempt", "per-run", "per-intent"] {
         assert_eq!(answered(&hashed, "client-key", key).strategy.drift, None, "{key}");
@@ -629,7 +625,7 @@ fn a_claim_of_safety_names_a_reworded_retry_and_the_key_retention() {
     let summary = |answers: &[(&str, &str)]| {
         let start = default_scenario(Contract::default());
         let advice = advise(&answers.iter().fold(start, |of, (ask, answer)| answered(&of, ask, answer)));
-        if advice.results().is_safe() { verdict(&advice) } else { fix_summary(&advice) }
+        if advice.is_safe() { verdict(&advice) } else { fix_summary(&advice) }
     };
     let same_arguments = "Safe, if every retry has the first call's exact arguments";
     for (answers, parts) in [
@@ -691,7 +687,7 @@ static CLIENTS: LazyLock<Vec<Scenario>> = LazyLock::new(|| {
 fn for_all_answers_the_recipe_pins_the_key_and_survives_a_rewording_and_a_restart() {
     let services = &*SERVICES;
     let clients = &*CLIENTS;
-    let now = judge(&default_scenario(Contract::default())).into_advice().now;
+    let stand_in = judge(&default_scenario(Contract::default()));
     let lost = Fault::preset("lost-ack").expect("a fault");
 
     let is_valid = |index: &usize| {
@@ -700,18 +696,18 @@ fn for_all_answers_the_recipe_pins_the_key_and_survives_a_rewording_and_a_restar
         if scenario.check().is_err() {
             return false;
         }
-        let advice = with_results(Advice { scenario, now: now.clone(), mend: Remedy::None, meanwhile: None });
+        let advice = without_remedy(&stand_in, scenario);
         let recipe = advice.recommended_spec();
         let lifetime = recipe.key_source().pin_options().expect("a pinned key").key_lifetime;
         let is_in_time = contract.retention.limit().is_none_or(|kept| lifetime <= kept);
-        assert!(is_in_time && lifetime.is_zero() != may_resend_to(&contract), "{:?}", advice.results().scenario);
+        assert!(is_in_time && lifetime.is_zero() != may_resend_to(&contract), "{:?}", advice.spec());
 
         let restarted = recipe.with_fault(lost.clone()).edited(|scenario| {
             scenario.add_circumstance(CircumstanceKind::Restart.with_default_options(scenario));
         });
         let run = restarted.simulate().expect("a short run");
-        assert!(recipe.rewording().is_some() && run.ledger().len() == 1, "{:?}", advice.results().scenario);
-        assert!(run.worst().is_honest(), "{:?}", advice.results().scenario);
+        assert!(recipe.rewording().is_some() && run.ledger().len() == 1, "{:?}", advice.spec());
+        assert!(run.worst().is_honest(), "{:?}", advice.spec());
         true
     };
     let step = if effort::is_thorough() { 1 } else { 6_337 };
@@ -730,12 +726,12 @@ fn advice_is_the_recipe_for_every_service_and_an_independent_search_confirms_it(
     for (index, service) in services.iter().enumerate().step_by(step) {
         let contract = service.contract.clone();
         let scenario = Scenario { contract: contract.clone(), ..clients[index * 379 % clients.len()].clone() };
-        if scenario.check().is_err() || !SpecAdvice::is_affordable(&RunSpec::from_scenario(scenario.clone())) {
+        if scenario.check().is_err() || !Advice::is_affordable(&RunSpec::from_scenario(scenario.clone())) {
             continue;
         }
         let advice = advise(&scenario);
         let summary = fix_summary(&advice);
-        if advice.results().is_safe() {
+        if advice.is_safe() {
             continue;
         }
 
@@ -752,13 +748,13 @@ fn advice_is_the_recipe_for_every_service_and_an_independent_search_confirms_it(
         let attempts = scenario.strategy.max_attempts.get() * sdk.map_or(1, |sdk| sdk.retries.get() + 1);
         assert!(strategy.max_attempts.get() == attempts && !strategy.verify.looks_alike(), "{summary}");
         assert!(!summary.contains("nothing goes wrong") && summary.matches(" runs").count() <= 2, "{summary}");
-        let is_never_wrong = advice.results().meanwhile.as_ref().is_some_and(|today| today.swept.wrong.is_none());
-        assert!(is_never_wrong || !matches!(advice.results().mend, Remedy::None), "{scenario:?}\n{summary}");
+        let is_never_wrong = advice.stopgap.as_ref().is_some_and(|today| today.wrong.is_none());
+        assert!(is_never_wrong || !matches!(advice.remedy, Remedy::None), "{scenario:?}\n{summary}");
 
         let forbid = [&Forbid::USUAL[..], &[Forbid::Kind(OutcomeKind::FalseFailure)]].concat();
         let mut search = recipe.exploration(advise::bounds(recipe.base_scenario()), forbid);
         while search.advance(32, || false) {}
-        assert!(!advice.results().is_recommendation_safe() || search.failure().is_none(), "{summary}");
+        assert!(!advice.is_recommendation_safe() || search.failure().is_none(), "{summary}");
         confirmed += 1;
     }
     assert!(confirmed > 0);
@@ -778,9 +774,8 @@ fn a_service_without_keys_is_sent_to_once_until_it_has_changed() {
     let faults = ["none", "lost-ack", "late-commit", "lost-request", "error-after", "unavailable"];
     let faults = faults.map(|name| Fault::preset(name).expect("a fault"));
     for scenario in effort::sampled(all, 397) {
-        let meanwhile = Some(Fix { strategy: scenario.strategy.clone(), swept: judged.results().now.clone() });
-        let advice =
-            with_results(Advice { scenario, now: judged.results().now.clone(), mend: Remedy::None, meanwhile });
+        let mut advice = without_remedy(&judged, scenario);
+        advice.stopgap = Some(judged.current.clone());
         let steps = advice.ticket().checklist();
         assert!(steps.iter().any(|step| step.contains("add support for idempotency keys")), "{steps:?}");
         assert!(steps.last().is_some_and(|step| step.ends_with("before you turn on retries.")), "{steps:?}");
@@ -803,7 +798,7 @@ fn a_correct_client_keeps_its_key_and_its_retries_if_keys_expire_early() {
     let lines = advice.ticket().fix_lines("- ");
     assert!(lines[1] == "Change the client (pin the key):" && lines[4].contains("under 28 minutes old"), "{lines:?}");
     assert!(lines.iter().any(|line| line.contains("keep keys for at least 2 hours")), "{lines:?}");
-    assert_eq!(advice.recommended_scenario().strategy.max_attempts.get(), 3);
+    assert_eq!(advice.approximate_recommendation().strategy.max_attempts.get(), 3);
 }
 
 fn explored(name: &str, scenario: &serde_json::Value, options: &[&str]) -> (String, String, Option<i32>) {
@@ -858,5 +853,5 @@ fn the_printed_advice_says_to_pin_the_key_once_and_repeats_no_line() {
 #[test]
 fn judging_an_unsafe_policy_gives_no_safe_recommendation() {
     let naive = Scenario::from_json(r#"{"strategy": "naive-retry", "fault": "none"}"#).unwrap();
-    assert!(!judge(&naive).results().is_recommendation_safe());
+    assert!(!judge(&naive).is_recommendation_safe());
 }

@@ -2,10 +2,10 @@
 
 mod adversary;
 
+use retryscope::advise::Advice;
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Contract, Strategy};
 use retryscope::search::fix::NEVER;
-use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::assumption::{self, AssumptionKind};
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
@@ -144,7 +144,7 @@ fn the_recipe_and_the_intent_key_keep_their_verdicts_on_every_preset() {
         // The default key lifetime exceeds the 6 h of this service.
         let needs_lifetime = contract.name.as_str() == "paypal";
         for (spec, is_safe) in [(preset.with_pinned_key(), !is_weak && !needs_lifetime), (preset, !is_weak)] {
-            assert_eq!(SpecAdvice::judge(&spec, &NEVER).results().is_safe(), is_safe, "{}", contract.name);
+            assert_eq!(Advice::judge(&spec, &NEVER).is_safe(), is_safe, "{}", contract.name);
             assert!(assumption::of(&spec).len() <= 3, "{}", contract.name);
         }
     }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use regex_lite::Regex;
 use retryscope::lesson::{
-    MarkedRun, ResolvedBeat, Slide, Staging, Talk, View, from_str, full_text, paragraph, quizzes, warnings,
+    Lesson, MarkedRun, ResolvedBeat, Slide, Staging, View, full_text, paragraph, quizzes, warnings,
 };
 use retryscope::model::key::intent_key;
 use retryscope::model::{Fault, Scenario, Strategy, Task, Text, Time};
@@ -28,7 +28,7 @@ use crate::support::main_lesson;
 const TEMPLATE: &str = include_str!("../../../src/core/assets/lesson.json");
 
 fn beats() -> Vec<(ResolvedBeat, Trace)> {
-    Talk::built_in().lesson.beats.into_iter().map(|beat| (beat.clone(), simulate(&beat.scenario).unwrap())).collect()
+    Lesson::built_in().beats.into_iter().map(|beat| (beat.clone(), beat.run.simulate().unwrap())).collect()
 }
 
 /// The headline and the sentences of a page.
@@ -37,8 +37,9 @@ fn page_text(staging: &Staging, say: &[Text]) -> String {
 }
 
 /// The text of each beat of a talk, with that of its answer.
-fn beat_texts(talk: &Talk) -> Vec<String> {
-    let beats = talk.lesson.beats.iter().zip(&talk.staging).map(|(beat, staging)| {
+fn beat_texts(talk: &Lesson) -> Vec<String> {
+    let beats = talk.beats.iter().map(|beat| {
+        let staging = &beat.staging;
         let answer = beat.question.as_ref().map(|question| page_text(&staging.answer, &question.reveal_say));
         format!("{} {}", page_text(&staging.page, &beat.say), answer.unwrap_or_default())
     });
@@ -49,10 +50,10 @@ fn beat_texts(talk: &Talk) -> Vec<String> {
 fn every_standard_strategy_and_fault_appears() {
     let beats = beats();
     for name in ["naive-retry", "verify-then-retry", "new-key-per-attempt", "pinned-key"] {
-        assert!(beats.iter().any(|(beat, _)| *beat.scenario.strategy.name == *name), "{name}");
+        assert!(beats.iter().any(|(beat, _)| *beat.run.settings().strategy.name == *name), "{name}");
     }
     for fault in Fault::presets() {
-        assert!(beats.iter().any(|(beat, _)| beat.scenario.fault == fault), "{}", fault.name);
+        assert!(beats.iter().any(|(beat, _)| beat.run.settings().fault == fault), "{}", fault.name);
     }
     for screen in [View::Run, View::Summary] {
         assert!(beats.iter().any(|(beat, _)| beat.screen == screen), "{screen:?}");
@@ -62,8 +63,8 @@ fn every_standard_strategy_and_fault_appears() {
 
 #[test]
 fn the_lesson_names_each_strategy_and_fault_before_its_summary() {
-    for talk in [Talk::built_in(), Talk::built_in().short()] {
-        let beats = &talk.lesson.beats;
+    for talk in [Lesson::built_in(), Lesson::built_in().short()] {
+        let beats = &talk.beats;
         let main = beats.iter().take_while(|beat| beat.chapter < talk.main_chapters).count();
         assert_eq!(beats[main - 1].screen, View::Summary);
         let text = beat_texts(&talk)[..main - 1].join(" ");
@@ -78,8 +79,9 @@ fn the_lesson_names_each_strategy_and_fault_before_its_summary() {
 
 #[test]
 fn each_page_has_a_headline_and_at_most_two_more_lines() {
-    let talk = Talk::built_in();
-    for (beat, staging) in talk.lesson.beats.iter().zip(&talk.staging) {
+    let talk = Lesson::built_in();
+    for beat in &talk.beats {
+        let staging = &beat.staging;
         let (staging, say) = match &beat.question {
             Some(question) => (&staging.answer, &question.reveal_say),
             None => (&staging.page, &beat.say),
@@ -91,7 +93,9 @@ fn each_page_has_a_headline_and_at_most_two_more_lines() {
 #[test]
 fn each_page_that_plays_has_a_setup_that_names_no_result() {
     let result = Regex::new(r"(?i)duplicate|twice|replay|refuse|harmless|two charges|second charge").unwrap();
-    for staging in Talk::built_in().staging.iter().filter(|staging| staging.page.slide.is_none()) {
+    for staging in
+        Lesson::built_in().beats.iter().map(|beat| &beat.staging).filter(|staging| staging.page.slide.is_none())
+    {
         let sentence = headline_while_playing(&staging.page).unwrap_or_else(|| panic!("{staging:?}"));
         assert!(!result.is_match(sentence), "{sentence}");
         assert!(stop_of(&staging.page).is_none_or(|stop| !result.is_match(&stop.headline)), "{staging:?}");
@@ -100,8 +104,8 @@ fn each_page_that_plays_has_a_setup_that_names_no_result() {
 
 #[test]
 fn the_talk_has_ten_stops_and_no_run_shares_its_page_with_code_or_a_progress_bar() {
-    let talk = Talk::built_in();
-    let pages: Vec<&Staging> = talk.staging.iter().flat_map(|beat| [&beat.page, &beat.answer]).collect();
+    let talk = Lesson::built_in();
+    let pages: Vec<&Staging> = talk.beats.iter().flat_map(|beat| [&beat.staging.page, &beat.staging.answer]).collect();
     assert_eq!(pages.iter().copied().filter_map(stop_of).count(), 10);
     for page in pages {
         assert!(!has_progress_bar(page) && page.code.is_some() == (page.slide == Some(Slide::Code)), "{page:?}");
@@ -130,7 +134,7 @@ fn the_shipped_lessons_have_no_style_warnings() {
 fn no_beat_gives_away_a_later_question() {
     let beats = beats();
     for (n, (beat, _)) in beats.iter().enumerate() {
-        let asked = beats[n..].iter().any(|(later, _)| later.scenario == beat.scenario && later.question.is_some());
+        let asked = beats[n..].iter().any(|(later, _)| later.run == beat.run && later.question.is_some());
         assert!(!asked || beat.hidden, "{:?}", beat.say);
     }
 }
@@ -138,9 +142,8 @@ fn no_beat_gives_away_a_later_question() {
 #[test]
 fn numbers_in_the_text_match_the_run() {
     let mut quotes = 0;
-    let staging = Talk::built_in().staging;
-    for ((beat, trace), staging) in beats().into_iter().zip(staging).filter(|(_, staging)| staging.page.slide.is_none())
-    {
+    for (beat, trace) in beats().into_iter().filter(|(beat, _)| beat.staging.page.slide.is_none()) {
+        let staging = &beat.staging;
         let mut check = |trace: &Trace, at: Time, text: &str| {
             let narrative = narrative(trace, at);
             // The name of the hash function is no number.
@@ -160,7 +163,7 @@ fn numbers_in_the_text_match_the_run() {
         let known_at = beat.question.as_ref().map_or(beat.at, |question| question.reveal_at);
         check(&trace, known_at, &page_text(&staging.page, &beat.say));
         if let Some(question) = &beat.question {
-            let own = question.reveal_run.as_ref().map(|scenario| simulate(scenario).unwrap());
+            let own = question.reveal_run.as_ref().map(|run| run.simulate().unwrap());
             let revealed = own.as_ref().unwrap_or(&trace);
             check(&trace, beat.at, &question.ask);
             check(revealed, question.reveal_at, &page_text(&staging.answer, &question.reveal_say));
@@ -217,7 +220,7 @@ fn the_right_answers_agree_with_the_simulator() {
         for option in &question.options {
             assert_eq!(option.text.to_lowercase().contains(answer), option.right, "{}", option.text);
         }
-        let own = question.reveal_run.as_ref().map(|scenario| simulate(scenario).unwrap());
+        let own = question.reveal_run.as_ref().map(|run| run.simulate().unwrap());
         let revealed = own.as_ref().unwrap_or(trace);
         let shown = Snapshot::at(revealed, question.reveal_at);
         assert!(truth(&Snapshot::at(trace, beat.at), &shown, &revealed.tally()), "{}", question.ask);
@@ -252,9 +255,9 @@ fn the_summary_marks_the_runs_with_the_pinned_key() {
 
 #[test]
 fn the_study_page_has_the_figures_of_its_source_and_the_guide_has_the_earlier_ones() {
-    let talk = Talk::built_in();
-    let page = talk.lesson.beats.iter().zip(&talk.staging).find_map(|(beat, staging)| match &staging.page.slide {
-        Some(Slide::Text { link: Some(link), .. }) => Some((beat, bars(&staging.page), link)),
+    let talk = Lesson::built_in();
+    let page = talk.beats.iter().find_map(|beat| match &beat.staging.page.slide {
+        Some(Slide::Text { link: Some(link), .. }) => Some((beat, bars(&beat.staging.page), link)),
         _ => None,
     });
     let (beat, bars, link) = page.unwrap();
@@ -276,19 +279,18 @@ fn the_study_page_has_the_figures_of_its_source_and_the_guide_has_the_earlier_on
 
 #[test]
 fn the_incident_is_a_duplicate_after_a_timeout_and_says_that_it_is_simulated() {
-    let talk = Talk::built_in();
-    let (beat, _) =
-        talk.lesson.beats.iter().zip(&talk.staging).find(|(_, staging)| staging.page.source.is_some()).unwrap();
-    let trace = simulate(&beat.scenario).unwrap();
+    let talk = Lesson::built_in();
+    let beat = talk.beats.iter().find(|beat| beat.staging.page.source.is_some()).unwrap();
+    let trace = beat.run.simulate().unwrap();
     assert!(Snapshot::at(&trace, beat.at).is_duplicate() && narrative(&trace, beat.at).contains("time"));
     assert!(paragraph(&beat.say).contains("simulation"));
 }
 
 #[test]
 fn both_lengths_have_one_page_with_the_recipe() {
-    for talk in [Talk::built_in(), Talk::built_in().short()] {
-        let main = talk.lesson.beats.iter().zip(&talk.staging).filter(|(beat, _)| beat.chapter < talk.main_chapters);
-        let codes = main.filter_map(|(_, staging)| staging.page.code.as_ref());
+    for talk in [Lesson::built_in(), Lesson::built_in().short()] {
+        let main = talk.beats.iter().filter(|beat| beat.chapter < talk.main_chapters);
+        let codes = main.filter_map(|beat| beat.staging.page.code.as_ref());
         let named_steps = codes.flat_map(code_steps).filter(|step| step.verb.is_some());
         let texts: Vec<String> = named_steps.map(|step| step.sentence().to_string()).collect();
         assert_eq!(texts[0], "Name the operation with an ID from your own data: invoice-7.");
@@ -297,22 +299,21 @@ fn both_lengths_have_one_page_with_the_recipe() {
 }
 
 /// Every word that a beat shows to the audience or to the speaker, in lower case.
-fn all_words(talk: &Talk) -> Vec<String> {
-    let beats = talk.lesson.beats.iter().zip(&talk.staging);
+fn all_words(talk: &Lesson) -> Vec<String> {
     let fields =
-        |(beat, staging): (&ResolvedBeat, _)| format!("{:?}", (&beat.say, &beat.note, &beat.question, staging));
-    beats.map(|beat| fields(beat).to_lowercase()).collect()
+        |beat: &ResolvedBeat| format!("{:?}", (&beat.say, &beat.note, &beat.question, &beat.staging, &beat.run));
+    talk.beats.iter().map(|beat| fields(beat).to_lowercase()).collect()
 }
 
 /// A page introduces a term by putting it in backticks.
 #[test]
 fn the_short_lesson_introduces_every_term_before_it_uses_it() {
-    let terms = |talk: &Talk| -> BTreeSet<String> {
+    let terms = |talk: &Lesson| -> BTreeSet<String> {
         let text = beat_texts(talk).join(" ").to_lowercase();
         text.split('`').skip(1).step_by(2).map(|term| term.trim_end_matches('s').to_owned()).collect()
     };
-    let short = Talk::built_in().short();
-    let skipped = &terms(&Talk::built_in()) - &terms(&short);
+    let short = Lesson::built_in().short();
+    let skipped = &terms(&Lesson::built_in()) - &terms(&short);
     assert_eq!(skipped, BTreeSet::new());
     let pages = all_words(&short);
     for term in ["hashed key", "operation id", "pinned key"] {
@@ -325,7 +326,7 @@ fn the_short_lesson_introduces_every_term_before_it_uses_it() {
 #[test]
 fn no_text_refers_to_another_page() {
     let reference = Regex::new(r"\b(pages?|chapters?) \d|(next|previous|later|earlier) (\w+ )?(page|chapter)").unwrap();
-    for page in all_words(&Talk::built_in()) {
+    for page in all_words(&Lesson::built_in()) {
         assert!(!reference.is_match(&page), "{page}");
     }
 }
@@ -333,7 +334,7 @@ fn no_text_refers_to_another_page() {
 #[test]
 fn feedback_makes_sense_on_a_phone_which_has_no_picture() {
     let reference = Regex::new(r"(?i)\b(below|above|column|pane|picture|row|screen|shown?s?|runs?|here)\b").unwrap();
-    let lessons = [Talk::built_in().lesson].into_iter().chain(quizzes().map(|text| from_str(text).unwrap()));
+    let lessons = [Lesson::built_in()].into_iter().chain(quizzes().map(|text| Lesson::from_json(text).unwrap()));
     let questions = lessons.flat_map(|lesson| lesson.beats).filter_map(|beat| beat.question);
     for option in questions.flat_map(|question| question.options) {
         assert!(!reference.is_match(&option.why), "{}", option.why);
@@ -342,23 +343,24 @@ fn feedback_makes_sense_on_a_phone_which_has_no_picture() {
 
 #[test]
 fn the_template_opens_as_the_built_in_lesson_and_its_errors_have_its_line_numbers() {
-    assert_eq!(Talk::from_json(TEMPLATE).unwrap(), Talk::built_in());
+    assert_eq!(Lesson::from_json(TEMPLATE).unwrap(), Lesson::built_in());
     for (right, wrong, message) in
         [("\"55s\",", "\"soon\",", "found \"soon\""), ("{{nouns}}", "{{nuons}}", "placeholder")]
     {
         let line = TEMPLATE.lines().position(|line| line.contains(right)).unwrap() + 1;
-        let error = from_str(&TEMPLATE.replacen(right, wrong, 1)).unwrap_err().to_string();
+        let error = Lesson::from_json(&TEMPLATE.replacen(right, wrong, 1)).unwrap_err().to_string();
         assert!(error.contains(message) && error.contains(&format!("(line {line},")), "{error}");
     }
 }
 
 /// The number of effects in each run, except for the prepared answers that some tasks lack.
-fn effects(talk: &Talk) -> Vec<u32> {
+fn effects(talk: &Lesson) -> Vec<u32> {
     let mut effects = Vec::new();
-    for (beat, staging) in talk.lesson.beats.iter().zip(&talk.staging) {
+    for beat in &talk.beats {
+        let staging = &beat.staging;
         let text = page_text(&staging.page, &beat.say);
         if staging.page.slide.is_none() && !text.contains("has changed, so") && !text.contains("in one transaction") {
-            effects.push(simulate(&beat.scenario).unwrap().tally().charges);
+            effects.push(beat.run.simulate().unwrap().tally().charges);
         }
     }
     effects
@@ -366,7 +368,7 @@ fn effects(talk: &Talk) -> Vec<u32> {
 
 #[test]
 fn the_story_is_true_of_any_task() {
-    let expected = effects(&Talk::built_in());
+    let expected = effects(&Lesson::built_in());
     let effect = |word: &str| json!({ "noun": word, "plural": word, "verb": word, "done": word });
     for task in [
         json!({ "id": "a", "tool": "ping", "args": {} }),
@@ -377,14 +379,12 @@ fn the_story_is_true_of_any_task() {
         json!({ "id": "d", "tool": "post", "args": { "to": ["a", { "b": null }], "ratio": 0.1 } }),
     ] {
         let task: Task = serde_json::from_value(task).unwrap();
-        let adapted = Talk::from_json(&full_text(&task)).unwrap_or_else(|errors| panic!("{task:?}: {errors}"));
+        let adapted = Lesson::from_json(&full_text(&task)).unwrap_or_else(|errors| panic!("{task:?}: {errors}"));
         assert_eq!(effects(&adapted), expected, "{task:?}");
-        let Talk { lesson, staging, .. } = adapted;
-        assert_eq!(lesson.beats[0].scenario.task, task);
+        assert_eq!(*adapted.beats[0].task(), task);
         // A real incident keeps its own task.
-        let beats = lesson.beats.iter().zip(&staging);
-        let mut runs = beats.filter(|(_, staging)| staging.page.source.is_none());
-        assert!(runs.all(|(beat, _)| beat.scenario.task.tool == task.tool));
+        let mut runs = adapted.beats.iter().filter(|beat| beat.staging.page.source.is_none());
+        assert!(runs.all(|beat| beat.task().tool == task.tool));
     }
 }
 
@@ -394,7 +394,7 @@ fn the_short_lesson_omits_only_the_extra_chapters() {
     let remaining = |beat: &ResolvedBeat| !lesson.chapters[beat.chapter].extra;
     let all = lesson.beats.clone();
     let shown =
-        |beats: Vec<ResolvedBeat>| beats.into_iter().map(|beat| (beat.scenario, beat.at, beat.say)).collect::<Vec<_>>();
+        |beats: Vec<ResolvedBeat>| beats.into_iter().map(|beat| (beat.run, beat.at, beat.say)).collect::<Vec<_>>();
     let short = lesson.clone().short().beats;
     assert!(short.len() < all.len());
     assert_eq!(shown(short), shown(all.into_iter().filter(remaining).collect()));
@@ -410,26 +410,26 @@ fn the_short_lesson_has_at_most_20_pages_and_three_votes() {
 #[test]
 fn the_key_is_pinned_only_after_the_hash_has_failed_and_never_fails_from_then_on() {
     let pin = Regex::new(r"\bpin").unwrap();
-    for talk in [Talk::built_in(), Talk::built_in().short()] {
-        let beats: Vec<_> = talk.lesson.beats.iter().filter(|beat| beat.chapter < talk.main_chapters).collect();
-        let is_duplicate = |beat: &ResolvedBeat| simulate(&beat.scenario).unwrap().verdict() == Verdict::Duplicate;
+    for talk in [Lesson::built_in(), Lesson::built_in().short()] {
+        let beats: Vec<_> = talk.beats.iter().filter(|beat| beat.chapter < talk.main_chapters).collect();
+        let is_duplicate = |beat: &ResolvedBeat| beat.run.simulate().unwrap().verdict() == Verdict::Duplicate;
         let first_pin = all_words(&talk).iter().position(|page| pin.is_match(page)).unwrap();
         let (before, after) = beats.split_at(first_pin);
-        let mut hashed = before.iter().filter(|beat| beat.scenario.strategy.title() == "hashed key");
+        let mut hashed = before.iter().filter(|beat| beat.run.settings().strategy.title() == "hashed key");
         assert!(!is_duplicate(hashed.next().unwrap()), "the hash works at first");
         assert!(is_duplicate(hashed.next().unwrap()), "the hash fails after a rewording");
-        assert!(before.iter().all(|beat| !beat.scenario.strategy.name.contains("pinned")));
+        assert!(before.iter().all(|beat| !beat.run.settings().strategy.name.contains("pinned")));
         assert!(after.iter().filter(|beat| beat.screen == View::Run).all(|beat| !is_duplicate(beat)));
     }
 }
 
 #[test]
 fn every_answer_has_its_own_note_and_every_advanced_chapter_is_a_question() {
-    let talk = Talk::built_in();
-    for (beat, staging) in talk.lesson.beats.iter().zip(&talk.staging).filter(|(beat, _)| beat.question.is_some()) {
-        assert!(answer_note(staging).is_some_and(|note| Some(note) != beat.note.as_ref()), "{}", beat.title);
+    let talk = Lesson::built_in();
+    for beat in talk.beats.iter().filter(|beat| beat.question.is_some()) {
+        assert!(answer_note(&beat.staging).is_some_and(|note| Some(note) != beat.note.as_ref()), "{}", beat.title);
     }
-    let questions = &talk.lesson.chapters[talk.main_chapters..];
+    let questions = &talk.chapters[talk.main_chapters..];
     assert_eq!(&*questions[8].title, "What is an intent key?", "the key 9 opens it");
     assert!(questions.iter().all(|chapter| chapter.title.ends_with('?')));
 }
@@ -446,13 +446,13 @@ fn arguments_keep_the_order_of_their_file_without_changing_a_key_or_the_json() {
     assert_eq!((&written, key(&written.task)), (&sorted, key(&sorted.task)));
     assert_eq!(serde_json::to_string(&written).unwrap(), serde_json::to_string(&sorted).unwrap());
 
-    let talk = Talk::from_json(&full_text(&written.task)).unwrap();
-    let tasks = talk.lesson.beats.iter().flat_map(|beat| beat.scenario.tasks());
+    let talk = Lesson::from_json(&full_text(&written.task)).unwrap();
+    let tasks = talk.beats.iter().flat_map(|beat| beat.run.settings().tasks());
     for task in tasks.filter(|task| task.tool == written.task.tool) {
         assert_eq!(task.effect().argument_texts(&task.args), ["No login", "dana", "it"]);
         assert!(["case-09", "case-10"].contains(&&*task.id), "{}", task.id);
     }
-    let request = &talk.staging[0].page.chat.as_ref().unwrap().user;
+    let request = &talk.beats[0].staging.page.chat.as_ref().unwrap().user;
     assert!(request.ends_with("for case-09: No login, dana, queue it"), "{request}");
     assert!(all_words(&talk).iter().any(|page| page.contains("an id from your own data: case-09")));
 }

@@ -1,6 +1,6 @@
 //! Errors and style warnings in lesson files.
 
-use retryscope::lesson::{Finding, Pane, Talk, from_str, warnings};
+use retryscope::lesson::{Finding, Lesson, Pane, warnings};
 use retryscope_core::internal::lesson::ineffective_marks;
 use serde_json::{Value, json};
 
@@ -8,7 +8,7 @@ use crate::support;
 
 /// All errors in a lesson file.
 fn check(text: &str) -> Vec<Finding> {
-    from_str(text).err().into_iter().flatten().collect()
+    Lesson::from_json(text).err().into_iter().flatten().collect()
 }
 
 fn lesson() -> Value {
@@ -257,11 +257,11 @@ fn slides_and_staging_are_checked() {
 fn a_closing_chapter_may_follow_the_advanced_ones_in_the_file() {
     let chapter = |title: &str, is_advanced: bool| json!({ "title": title, "advanced": is_advanced, "beats": [{ "screen": "text", "headline": title, "title": "T" }] });
     let chapters = json!([chapter("A", false), chapter("C", true), chapter("D", true), chapter("B", false)]);
-    let talk = Talk::from_json(&with(&[("/chapters", chapters)]).to_string()).unwrap();
-    assert_eq!((talk.main_chapters, talk.lesson.beats.len()), (2, 4));
+    let talk = Lesson::from_json(&with(&[("/chapters", chapters)]).to_string()).unwrap();
+    assert_eq!((talk.main_chapters, talk.beats.len()), (2, 4));
     for (n, title) in ["A", "B", "C", "D"].into_iter().enumerate() {
-        assert_eq!((&*talk.lesson.chapters[n].title, talk.lesson.beats[n].chapter), (title, n));
-        assert_eq!(talk.staging[n].page.headline.as_deref(), Some(title));
+        assert_eq!((&*talk.chapters[n].title, talk.beats[n].chapter), (title, n));
+        assert_eq!(talk.beats[n].staging.page.headline.as_deref(), Some(title));
     }
 }
 
@@ -294,16 +294,19 @@ fn the_lessons_task_applies_to_runs_that_name_none() {
     let task = json!({ "id": "t", "tool": "send", "args": {} });
     let own = json!({ "strategy": "naive-retry", "fault": "none", "task": retryscope::model::Task::default() });
     let file = with(&[("/task", task), ("/chapters/0/beats/1/question/reveal/run", own)]);
-    let beats = from_str(&file.to_string()).unwrap().beats;
-    assert!(beats.iter().all(|beat| &*beat.scenario.task.tool == "send"));
-    assert_eq!(&*beats[1].question.as_ref().unwrap().reveal_run.as_ref().unwrap().task.tool, "create_charge");
+    let beats = Lesson::from_json(&file.to_string()).unwrap().beats;
+    assert!(beats.iter().all(|beat| &*beat.task().tool == "send"));
+    assert_eq!(
+        &*beats[1].question.as_ref().unwrap().reveal_run.as_ref().unwrap().settings().task.tool,
+        "create_charge"
+    );
 }
 
 #[test]
 fn panes_have_their_names_on_screen_and_their_older_names() {
     let file = with(&[("/chapters/0/beats/0/focus", json!(["in-flight", "wire", "timeline", "ladder"]))]);
-    let talk = Talk::from_json(&file.to_string()).unwrap();
-    assert_eq!(talk.staging[0].page.focus, [Pane::Wire, Pane::Wire, Pane::Ladder, Pane::Ladder]);
+    let talk = Lesson::from_json(&file.to_string()).unwrap();
+    assert_eq!(talk.beats[0].staging.page.focus, [Pane::Wire, Pane::Wire, Pane::Ladder, Pane::Ladder]);
 }
 
 #[test]

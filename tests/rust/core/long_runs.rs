@@ -1,10 +1,10 @@
 //! The safety check of policies with very long runs. A skipped run prevents a pass, and hides no failure.
 
+use retryscope::advise::Advice;
 use retryscope::challenge::Challenge;
 use retryscope::search::fix::NEVER;
 use retryscope::search::{Bounds, Forbid};
 use retryscope::trace::OutcomeKind;
-use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::report::advice_report;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
@@ -37,9 +37,9 @@ fn a_fix_with_a_skipped_run_solves_no_challenge() {
 #[test]
 fn advice_with_a_skipped_run_is_not_safe_and_narrows_the_search_for_ci() {
     for (attempts, is_complete) in [(3, true), (1000, false)] {
-        let advice = SpecAdvice::judge(&spec(&two_workers(attempts)), &NEVER);
+        let advice = Advice::judge(&spec(&two_workers(attempts)), &NEVER);
         assert_eq!(advice.simulate_example_failure(), None);
-        assert_eq!(advice.results().is_safe(), is_complete);
+        assert_eq!(advice.is_safe(), is_complete);
         assert_eq!(advice.ci_search().unwrap().describe_omitted_faults().is_none(), is_complete);
     }
 }
@@ -47,7 +47,7 @@ fn advice_with_a_skipped_run_is_not_safe_and_narrows_the_search_for_ci() {
 #[test]
 #[ignore = "slow: its runs have 1,000 attempts"]
 fn advice_blames_the_service_for_a_narrow_search_only_after_a_failure() {
-    let caveat = |file: &Value| SpecAdvice::judge(&spec(file), &NEVER).ci_search()?.describe_omitted_faults();
+    let caveat = |file: &Value| Advice::judge(&spec(file), &NEVER).ci_search()?.describe_omitted_faults();
     assert!(caveat(&two_workers(1000)).unwrap().contains("too many events"));
 
     let mut unlocked = two_workers(3);
@@ -89,16 +89,16 @@ fn advice_is_not_safe_if_the_stated_fault_has_too_many_events() {
     let mut file = two_workers(1000);
     file["strategy"]["onTimeout"] = json!("escalate");
     file["strategy"]["onServerError"] = json!("escalate");
-    assert!(SpecAdvice::judge(&spec(&file), &NEVER).results().is_safe());
+    assert!(Advice::judge(&spec(&file), &NEVER).is_safe());
 
     file["fault"] = json!([{"down": {"from": "0s", "until": "24h"}}]);
     assert!(spec(&file).simulate().is_err());
-    assert!(!SpecAdvice::judge(&spec(&file), &NEVER).results().is_safe());
+    assert!(!Advice::judge(&spec(&file), &NEVER).is_safe());
 }
 
 #[test]
 fn advice_abridges_only_faults_that_repeat() {
-    let describe = |file: &Value| SpecAdvice::judge(&spec(file), &NEVER).simulate_example_failure().unwrap().describe();
+    let describe = |file: &Value| Advice::judge(&spec(file), &NEVER).simulate_example_failure().unwrap().describe();
     let stated = json!({
         "strategy": {"key": "pinned", "maxAttempts": 9, "onExhausted": "escalate"},
         "contract": {"retention": "24h"},
@@ -134,7 +134,7 @@ fn the_size_of_advice_includes_the_time_for_requests_to_overlap() {
             "network": {"latency": "1ms"},
             "contract": {"inProgress": "both-run"},
         }));
-        assert_eq!(SpecAdvice::is_affordable(&run), is_affordable);
+        assert_eq!(Advice::is_affordable(&run), is_affordable);
     }
 }
 
@@ -179,7 +179,7 @@ fn the_title_of_markdown_advice_agrees_with_its_verdict() {
     let keyless = json!({"strategy": {"key": "none"}, "fault": "none"});
     let cases = [(two_workers(3), "safe"), (two_workers(1000), "it is unknown"), (keyless, "retries can charge")];
     for (file, verdict) in effort::sampled(cases, 2) {
-        let advice = SpecAdvice::judge(&spec(&file), &NEVER);
+        let advice = Advice::judge(&spec(&file), &NEVER);
         let markdown = advice_report::markdown(&advice, "retries.json");
         let title = markdown.lines().next().unwrap();
         assert!(title.contains(&format!(": {verdict}")), "{title}");

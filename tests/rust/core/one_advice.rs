@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
+use retryscope::advise::Advice;
 use retryscope::model::{Fault, SimDuration};
 use retryscope::search::fix::{NEVER, is_unsafe, is_wrong};
 use retryscope::trace::OutcomeKind;
-use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::screens::why::state::Why;
@@ -228,17 +228,16 @@ fn a_service_is_not_told_to_change_what_does_no_harm() {
     ] {
         let file = read(&json!({ "strategy": "naive-retry", "fault": "lost-ack", "contract": contract }));
         assert!(!Changes::for_run(&file).changes_service(), "{contract}");
-        assert!(SpecAdvice::advise(&file, &NEVER).results().is_recommendation_safe(), "{contract}");
+        assert!(Advice::advise(&file, &NEVER).is_recommendation_safe(), "{contract}");
     }
 }
 
 #[test]
 fn a_policy_that_fails_under_the_files_own_fault_is_not_safe() {
     let strategy = json!({ "key": "per-intent", "onExhausted": "escalate" });
-    let judged = |fault| {
-        SpecAdvice::judge(&read(&json!({ "strategy": strategy, "contract": "paypal", "fault": fault })), &NEVER)
-    };
-    assert!(judged(json!("none")).results().is_safe(), "no 429 of the check outlasts the key");
+    let judged =
+        |fault| Advice::judge(&read(&json!({ "strategy": strategy, "contract": "paypal", "fault": fault })), &NEVER);
+    assert!(judged(json!("none")).is_safe(), "no 429 of the check outlasts the key");
     let fault = json!([{ "call": 1, "response": "lose" }, { "call": 2, "service": { "rate-limited": { "retryAfter": "7h" } } }]);
     let run = judged(fault).counterexample().expect("a run").simulate().expect("a short run");
     assert_eq!(run.worst(), OutcomeKind::QuietDuplicate);
@@ -377,7 +376,7 @@ fn the_recommended_lease_is_saved_and_only_a_call_that_is_never_made_causes_a_wa
     for fault in [json!([lease(1)]), json!([lease(1), { "call": 3, "response": "lose" }])] {
         let file = json!({ "strategy": strategy, "fault": fault, "contract": { "processing": "150s" } });
 
-        let saved = json!(SpecAdvice::advise(&read(&file), &NEVER).recommended_spec());
+        let saved = json!(Advice::advise(&read(&file), &NEVER).recommended_spec());
 
         assert_eq!(saved["fault"]["plan"], json!([{ "call": 1, "request": { "lease": "6m", "deliveries": 2 } }]));
         let (status, output) = support::run_on_file("check --strict", &saved);
@@ -408,7 +407,7 @@ fn the_harness_gets_the_attempts_of_an_sdk_whose_retries_are_turned_off() {
         let strategy = json!({ "key": key, "maxAttempts": 1, "onTimeout": on_timeout, "transport": sdk });
         let file = read(&json!({ "strategy": strategy, "fault": two_lost, "contract": "stripe-v1" }));
 
-        let advised = SpecAdvice::advise(&file, &NEVER).recommended_spec();
+        let advised = Advice::advise(&file, &NEVER).recommended_spec();
 
         assert_eq!(advised.settings().strategy.transport, None, "{strategy}");
         assert_eq!(outcome(&advised, &file.base_scenario().fault), OutcomeKind::Right, "{strategy}");

@@ -3,10 +3,9 @@
 use crossterm::event::KeyCode;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
-use retryscope::lesson::{self, Lesson, ResolvedBeat, ResolvedQuestion, Talk};
+use retryscope::lesson::{self, Lesson, ResolvedBeat, ResolvedQuestion};
 use retryscope::model::text::width;
 use retryscope::trace::{EventKind, Payload, Report, Response, Trace};
-use retryscope_core::internal;
 use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_screen::app::App;
 use retryscope_screen::keys::ControlFlow;
@@ -25,7 +24,7 @@ use crate::tui::paint::{act, skip_animation};
 mod scores;
 
 fn form(n: usize) -> Lesson {
-    lesson::from_str(lesson::quizzes()[n]).expect("a valid quiz form")
+    lesson::Lesson::from_json(lesson::quizzes()[n]).expect("a valid quiz form")
 }
 
 fn question(beat: &ResolvedBeat) -> &ResolvedQuestion {
@@ -40,7 +39,7 @@ fn both_forms_ask_the_same_points_with_the_same_options_in_another_order() {
         |beat: &ResolvedBeat| -> Vec<_> { question(beat).options.iter().map(|option| option.text.clone()).collect() };
     for (index, one) in a.iter().enumerate() {
         let (place, other) = b.iter().enumerate().find(|(_, other)| other.title == one.title).expect("the same point");
-        assert!(place != index && one.say[1] != other.say[1] && one.scenario.task.tool != other.scenario.task.tool);
+        assert!(place != index && one.say[1] != other.say[1] && one.task().tool != other.task().tool);
         assert_eq!(question(one).right, question(other).right, "{}", one.title);
         for beat in [one, other] {
             assert_eq!(
@@ -89,9 +88,9 @@ fn option_taken(run: &Trace) -> usize {
 #[test]
 fn the_right_option_is_what_the_pinned_key_does_and_it_ends_well() {
     for text in lesson::quizzes() {
-        let talk = Talk::from_json(text).expect("a quiz");
-        for (beat, staging) in talk.lesson.beats.iter().zip(&talk.staging) {
-            let spec = internal::lesson::run(staging).expect("a run");
+        let talk = Lesson::from_json(text).expect("a quiz");
+        for beat in &talk.beats {
+            let spec = &beat.run;
             let pin = spec.key_source().pin_options().expect("a record");
             assert_eq!(pin.sends_once(), !spec.settings().contract.stores_keys(), "{}", beat.title);
             let run = spec.simulate().expect("a short run");
@@ -103,11 +102,11 @@ fn the_right_option_is_what_the_pinned_key_does_and_it_ends_well() {
 
 /// Each question of both forms, as its situation, its right option and the run that its answer plays.
 fn situations() -> Vec<(String, usize, Trace)> {
-    let talks = lesson::quizzes().map(|text| Talk::from_json(text).expect("a quiz"));
-    let beats = talks.iter().flat_map(|talk| talk.lesson.beats.iter().zip(&talk.staging));
+    let talks = lesson::quizzes().map(|text| Lesson::from_json(text).expect("a quiz"));
+    let beats = talks.iter().flat_map(|talk| &talk.beats);
     beats
-        .map(|(beat, staging)| {
-            let run = internal::lesson::run(staging).expect("a run").simulate().expect("a short run");
+        .map(|beat| {
+            let run = beat.run.simulate().expect("a short run");
             (beat.say[1].to_string(), question(beat).right, run)
         })
         .collect()

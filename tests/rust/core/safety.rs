@@ -3,6 +3,7 @@
 use std::io::Write;
 use std::process::Stdio;
 
+use retryscope::advise::Advice;
 use retryscope::model::by_name::Preset;
 use retryscope::model::{Contract, Scenario};
 use retryscope::search::fix::{NEVER, is_wrong};
@@ -10,7 +11,6 @@ use retryscope::search::safety::{Failure, Trigger};
 use retryscope::search::{Bounds, Exploration, Forbid};
 use retryscope::sim::simulate;
 use retryscope::trace::OutcomeKind;
-use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::assumption::crash_hint;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::app::App;
@@ -129,12 +129,12 @@ fn stating_what_the_hint_says_clears_the_failure() {
         let found = failure(&read(&file)).unwrap_or_else(|| panic!("{file}"));
         assert!(matches!(found.trigger, Trigger::Crash(_)), "{file}");
         let hint = crash_hint(&found, &spec(&file)).expect("a hint");
-        assert!(SpecAdvice::judge(&spec(&file), &NEVER).verdict_lines().join(" ").contains(&hint), "{file}");
+        assert!(Advice::judge(&spec(&file), &NEVER).verdict_lines().join(" ").contains(&hint), "{file}");
         let stated = with(file["strategy"].clone(), "crash", stated_crash(&hint));
         let stated = read(&with(file.clone(), "strategy", stated));
         assert_eq!(failure(&stated), None, "{file}");
-        let advice = SpecAdvice::judge(&RunSpec::from_scenario(stated), &NEVER);
-        assert!(advice.results().is_safe(), "{file}: {:?}", advice.verdict_lines());
+        let advice = Advice::judge(&RunSpec::from_scenario(stated), &NEVER);
+        assert!(advice.is_safe(), "{file}: {:?}", advice.verdict_lines());
     }
 }
 
@@ -203,7 +203,7 @@ fn the_fix_does_not_keep_a_key_that_a_crash_loses() {
     let strategy = json!({"key": "per-run", "maxAttempts": 1});
     let run = read(&json!({"strategy": strategy, "fault": "lost-ack"}));
     assert_eq!(simulate(&run).unwrap().worst(), OutcomeKind::FalseFailure);
-    let fixed = SpecAdvice::advise(&RunSpec::from_scenario(run), &NEVER).recommended_spec();
+    let fixed = Advice::advise(&RunSpec::from_scenario(run), &NEVER).recommended_spec();
     assert!(fixed.key_source().pin_options().is_some(), "{fixed:?}");
 }
 

@@ -12,7 +12,7 @@ use retryscope::model::strategy::KeySource;
 use retryscope::model::{Contract, Fault, SimDuration};
 use retryscope::search::fix::NEVER;
 use retryscope::trace::Payload;
-use retryscope_core::internal::advise::{SpecAdvice, Ticket, questions_on_screen, retention_answer, spec_with_answers};
+use retryscope_core::internal::advise::{Ticket, questions_on_screen, retention_answer, spec_with_answers};
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
@@ -23,7 +23,7 @@ fn read(file: &Value) -> RunSpec {
 }
 
 fn ticket(strategy: &Value, contract: &Value) -> Ticket {
-    SpecAdvice::advise(&read(&json!({ "strategy": strategy, "contract": contract, "fault": "none" })), &NEVER).ticket()
+    Advice::advise(&read(&json!({ "strategy": strategy, "contract": contract, "fault": "none" })), &NEVER).ticket()
 }
 
 /// The short report for a preset, with answers that are separated by spaces.
@@ -93,7 +93,7 @@ fn assert_is_complete_and_has_no_repeats(text: &str) {
 }
 
 /// Returns whether that procedure is the one that resends.
-fn assert_has_the_procedure_of_its_scenario(answered: &Answered, advice: &SpecAdvice) -> bool {
+fn assert_has_the_procedure_of_its_scenario(answered: &Answered, advice: &Advice) -> bool {
     let contract = &answered.run.settings().contract;
     let recommended = read(&json!(advice.recommended_spec()));
     let strategy = &recommended.settings().strategy;
@@ -117,7 +117,7 @@ fn assert_has_the_procedure_of_its_scenario(answered: &Answered, advice: &SpecAd
         let lost_response = recommended.with_fault(Fault::preset("lost-ack").unwrap()).simulate().unwrap();
         let requests = lost_response.messages().filter(|message| matches!(message.payload, Payload::Request { .. }));
         assert_eq!(requests.count(), 1, "{text}");
-        assert!(!may_resend || advice.results().is_safe(), "{text}");
+        assert!(!may_resend || advice.is_safe(), "{text}");
         assert!(says("key lifetime of 0.") && !says("Allow 3 attempts"), "{text}");
         assert_eq!(says("and a random key in"), contract.stores_keys(), "{text}");
         assert_eq!(says("Save the key that step 3 sends, the time"), contract.stores_keys(), "{text}");
@@ -134,12 +134,14 @@ fn assert_has_the_procedure_of_its_scenario(answered: &Answered, advice: &SpecAd
 }
 
 /// The steps for an unsafe client do not depend on the results of its search, so one result stands in for all.
-fn without_search(run: &RunSpec, stand_in: &Advice) -> SpecAdvice {
-    SpecAdvice::new(run.clone(), Advice { mend: Remedy::None, ..stand_in.clone() })
+fn without_search(run: &RunSpec, stand_in: &Advice) -> Advice {
+    let mut advice = stand_in.for_equivalent_run(run.clone());
+    advice.remedy = Remedy::None;
+    advice
 }
 
 fn unsafe_result() -> Advice {
-    SpecAdvice::judge(&RunSpec::from_scenario(default_scenario(Contract::default())), &NEVER).into_advice()
+    Advice::judge(&RunSpec::from_scenario(default_scenario(Contract::default())), &NEVER)
 }
 
 #[test]
@@ -164,9 +166,9 @@ fn a_safe_client_gets_one_procedure_which_agrees_with_its_scenario() {
             && run.settings().others.is_empty()
     };
     let judged =
-        generated_answers().filter(may_be_safe).map(|answered| (SpecAdvice::judge(&answered.run, &NEVER), answered));
+        generated_answers().filter(may_be_safe).map(|answered| (Advice::judge(&answered.run, &NEVER), answered));
 
-    for (advice, answered) in judged.filter(|(advice, _)| advice.results().is_safe()).take(effort::count(12)) {
+    for (advice, answered) in judged.filter(|(advice, _)| advice.is_safe()).take(effort::count(12)) {
         assert_has_the_procedure_of_its_scenario(&answered, &advice);
     }
 }
@@ -433,7 +435,7 @@ fn the_arguments_of_the_users_own_task_are_named() {
     let task = json!({ "id": "a", "tool": "ship", "args": { "charge": 7, "parcel": 1 } });
     let run = read(&json!({ "task": task, "strategy": "naive-retry", "fault": "none" }));
 
-    let text = SpecAdvice::judge(&run, &NEVER).ticket().text();
+    let text = Advice::judge(&run, &NEVER).ticket().text();
 
     assert!(text.contains("compare these arguments: charge, parcel."), "{text}");
 }

@@ -1,6 +1,6 @@
 //! Follows the guide to adapting the talk, with its own blocks of JSON.
 
-use retryscope::lesson::{Talk, full_text, warnings};
+use retryscope::lesson::{Lesson, full_text, warnings};
 use retryscope::model::Task;
 use serde_json::{Value, json};
 
@@ -25,7 +25,7 @@ fn adapted_lesson() -> Value {
 fn the_adapted_talk_opens_without_warnings() {
     let text = adapted_lesson().to_string();
 
-    assert_eq!(Talk::from_json(&text).err(), None);
+    assert_eq!(Lesson::from_json(&text).err(), None);
     assert_eq!(warnings(&text), []);
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
 use regex_lite::Regex;
-use retryscope::lesson::Talk;
+use retryscope::lesson::Lesson;
 use retryscope::model::Task;
 use retryscope_core::internal::advise::questions_on_screen;
 use retryscope_core::internal::lesson::full_text_with_rewording;
@@ -78,22 +78,22 @@ fn prescription() -> Value {
 }
 
 /// The built-in talk, as `lesson new --full --scenario` adapts it.
-fn adapted_talk() -> Talk {
+fn adapted_talk() -> Lesson {
     let task: Task = serde_json::from_value(prescription()).unwrap();
     let retry = serde_json::Map::from_iter([("note".to_owned(), REWORDED_NOTE.into())]);
-    Talk::from_json(&full_text_with_rewording(&task, &retry).text).unwrap()
+    Lesson::from_json(&full_text_with_rewording(&task, &retry).text).unwrap()
 }
 
 /// It states its task only in a run, after a slide.
-fn short_talk() -> Talk {
+fn short_talk() -> Lesson {
     let run = json!({ "task": prescription(), "strategy": "naive-retry", "fault": "lost-ack" });
     let beats = json!([{ "screen": "text", "title": "Hello" }, { "run": run, "say": "A run." }]);
     let file = json!({ "title": "Mine", "about": "A test.", "chapters": [{ "title": "One", "beats": beats }] });
-    Talk::from_json(&file.to_string()).unwrap()
+    Lesson::from_json(&file.to_string()).unwrap()
 }
 
-fn host(talk: Talk) -> App {
-    let mut app = App::with_lesson(LessonState::of_talk(talk), Appearance::default()).unwrap();
+fn host(talk: Lesson) -> App {
+    let mut app = App::with_lesson(LessonState::new(talk), Appearance::default()).unwrap();
     app.open_room(Phones::new(NoServer, String::new(), ""));
     app.host_workshop(NoServer);
     press(&mut app, "Esc");

@@ -3,6 +3,7 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::{Duration, Instant};
 
+use retryscope::room::seats::SeatRoom;
 use retryscope_screen::screens::challenges::state::Challenges;
 use serde_json::{Value, json};
 

@@ -5,7 +5,9 @@ use std::thread;
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use retryscope::lesson::Talk;
+use retryscope::lesson::Lesson;
+use retryscope::room::handout::offer_lesson;
+use retryscope::room::workshop::open_workshop;
 use retryscope_screen::app::App;
 use retryscope_screen::keys::ControlFlow;
 use retryscope_screen::lesson::state::{LessonState, PageKind};
@@ -105,7 +107,7 @@ impl Workshop {
 fn two_slides() -> LessonState {
     let beats = ["Hello", "Thank you"].map(|title| json!({ "screen": "text", "title": title }));
     let file = json!({ "title": "Mine", "about": "A test.", "chapters": [{ "title": "One", "beats": beats }] });
-    LessonState::of_talk(Talk::from_json(&file.to_string()).unwrap())
+    LessonState::new(Lesson::from_json(&file.to_string()).unwrap())
 }
 
 #[test]
@@ -326,7 +328,7 @@ fn a_quiz_with_a_file_saves_when_it_is_abandoned() {
     let interrupt = KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL);
     for (answer, request) in [('1', Some(SaveRequest::Quiz)), ('t', None)] {
         for quit in [KeyCode::Char('q').into(), interrupt] {
-            let form = retryscope::lesson::from_str(retryscope::lesson::quizzes()[0]).unwrap();
+            let form = retryscope::lesson::Lesson::from_json(retryscope::lesson::quizzes()[0]).unwrap();
             let mut app = App::with_lesson(LessonState::quiz(form), Appearance::default()).unwrap();
             app.set_quiz_results_path(Some("results.json".into()));
             app.key(KeyCode::Char(answer).into());

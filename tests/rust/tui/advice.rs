@@ -114,14 +114,14 @@ fn going_back_from_the_preview_restores_the_advice_and_the_answers() {
         press(&mut app, answers);
         press(&mut app, "=");
         let own_advice = flat(&mut app, (120, 40));
-        let own_answers = app.advice_state().unwrap().scenario().clone();
+        let own_answers = app.advice_state().unwrap().spec().base_scenario().clone();
         press(&mut app, "=");
         assert!(flat(&mut app, (120, 40)).contains("Preview with the fix"), "{}", screen(&app));
 
         press(&mut app, back);
 
         assert_eq!(words(&text(&paint(&app, (120, 40)))), own_advice, "no search is needed");
-        assert_eq!(app.advice_state().unwrap().scenario(), &own_answers);
+        assert_eq!(app.advice_state().unwrap().spec().base_scenario(), &own_answers);
     }
 }
 
@@ -240,13 +240,13 @@ fn the_answer_that_an_sdk_repeats_its_key_leaves_the_clients_key_as_it_was() {
 
 #[test]
 fn from_a_quiz_the_advice_starts_from_its_defaults() {
-    let quiz = LessonState::quiz(lesson::from_str(lesson::quizzes()[1]).unwrap());
+    let quiz = LessonState::quiz(lesson::Lesson::from_json(lesson::quizzes()[1]).unwrap());
     let mut app = App::with_lesson(quiz, Appearance::default()).unwrap();
     press(&mut app, &format!("v{} → →", " 1 →".repeat(6)));
 
     press(&mut app, "m y");
 
-    assert_eq!(app.advice_state().expect("open").scenario(), &default_scenario(Contract::default()));
+    assert_eq!(app.advice_state().expect("open").spec().base_scenario(), &default_scenario(Contract::default()));
 }
 
 #[test]

@@ -263,7 +263,7 @@ fn saving_advice_waits_for_the_search() {
 #[test]
 fn a_suggested_fix_can_be_applied() {
     let mut app = opened();
-    let is_safe = |app: &App| app.advice_state()?.told.latest.as_ref().map(|shown| shown.advice.is_safe());
+    let is_safe = |app: &App| app.advice_state()?.search.latest.as_ref().map(|shown| shown.advice.is_safe());
     let mut after = |keys| {
         press(&mut app, keys);
         is_safe(&app)
@@ -351,7 +351,7 @@ fn prior_charges_are_kept_under_every_contract() {
     paint::press(&mut app, "y");
     for _ in sampled(Contract::all(), 4) {
         paint::press(&mut app, "p");
-        assert_eq!(app.advice_state().expect("the questions").scenario().contract.ledger, before);
+        assert_eq!(app.advice_state().expect("the questions").spec().base_scenario().contract.ledger, before);
     }
 }
 

@@ -27,7 +27,7 @@ mod true_pictures;
 use std::time::Duration;
 
 use regex_lite::Regex;
-use retryscope::lesson::{ResolvedQuestion, Talk};
+use retryscope::lesson::{Lesson, ResolvedQuestion};
 use retryscope_screen::app::App;
 use retryscope_screen::keys::ControlFlow;
 use retryscope_screen::keys::{Action, Context};
@@ -58,8 +58,8 @@ fn start(state: LessonState) -> App {
 /// Opens a lesson that has one chapter with these beats.
 pub(crate) fn present(beats: &Value, appearance: Appearance) -> App {
     let file = json!({ "title": "Mine", "about": "A talk.", "chapters": [{ "title": "All", "beats": beats }] });
-    let talk = Talk::from_json(&file.to_string()).expect("a valid lesson");
-    App::with_lesson(LessonState::of_talk(talk), appearance).expect("short runs")
+    let talk = Lesson::from_json(&file.to_string()).expect("a valid lesson");
+    App::with_lesson(LessonState::new(talk), appearance).expect("short runs")
 }
 
 /// Turns the page and lets its animation finish.

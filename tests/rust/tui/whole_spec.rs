@@ -5,7 +5,7 @@
 
 use std::process::Output;
 
-use retryscope::lesson::Talk;
+use retryscope::lesson::Lesson;
 use retryscope::model::Scenario;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::app::App;
@@ -167,7 +167,7 @@ fn a_lessons_summary_names_the_circumstances() {
     let run = json!({ "strategy": "naive-retry", "fault": "lost-ack", "whatIf": ["agent-restarts"] });
     let beat = json!({ "run": run, "screen": "summary", "headline": "All runs" });
     let lesson = json!({ "title": "T", "about": "A", "chapters": [{ "title": "C", "beats": [beat] }] });
-    let state = LessonState::of_talk(Talk::from_json(&lesson.to_string()).expect("a lesson"));
+    let state = LessonState::new(Lesson::from_json(&lesson.to_string()).expect("a lesson"));
     let app = App::with_lesson(state, Appearance::default()).expect("a lesson");
     assert!(screen(&app).contains("In each run, the agent restarts."));
 }

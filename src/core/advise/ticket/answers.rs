@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use super::harm::flaw_of_key;
 use super::procedure::Lookup;
+use crate::advise::Advice;
 use crate::advise::given::Certainty;
 use crate::advise::questionnaire::{
     ATTEMPTS, CLIENT_KEY, CONCURRENT, KEY_SUPPORT, LOOKUP, LOOKUP_SUPPORT, REPEAT, RESTARTS, RETENTION, TIMEOUT,
     all_questions, answer_index_in, answer_text_in, described_scenario, is_relevant,
 };
-use crate::advise::spec::SpecAdvice;
 use crate::advise::{Question, is_same_service};
 use crate::model::contract::{InProgress, Keys, ReadPath, Repeat};
 use crate::model::number::counted;
@@ -44,14 +44,14 @@ fn describe_retention(contract: &Contract) -> String {
 }
 
 pub(super) struct AnswerSummary<'a> {
-    advice: &'a SpecAdvice,
+    advice: &'a Advice,
     contract: &'a Contract,
     /// By the ID of each question.
     certainties: BTreeMap<String, Certainty>,
 }
 
 impl<'a> AnswerSummary<'a> {
-    pub(super) fn new(advice: &'a SpecAdvice) -> Self {
+    pub(super) fn new(advice: &'a Advice) -> Self {
         let certainties = all_questions().into_iter().map(|question| {
             let certainty = advice.given_answers().certainty(&question, advice.answered_spec());
             (question.id, certainty)

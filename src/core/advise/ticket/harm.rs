@@ -1,7 +1,7 @@
 //! The start of a [ticket](super): how the user's client does harm today. Each claim comes from a failing run.
 
 use super::{TicketVerdict, without_repeats};
-use crate::advise::spec::{SpecAdvice, lost_response};
+use crate::advise::advice::{Advice, lost_response};
 use crate::advise::text::why_it_never_completes;
 use crate::model::spec::RunSpec;
 use crate::model::strategy::KeySource;
@@ -9,8 +9,8 @@ use crate::search::assumption::AssumptionKind;
 use crate::search::safety::assumed::{FailedAssumption, describe_harm};
 use crate::trace::OutcomeKind;
 
-pub(super) fn verdict(advice: &SpecAdvice) -> TicketVerdict {
-    if advice.results().is_safe() {
+pub(super) fn verdict(advice: &Advice) -> TicketVerdict {
+    if advice.is_safe() {
         return TicketVerdict::Safe { conditions: advice.conditions() };
     }
 
@@ -23,16 +23,16 @@ pub(super) fn verdict(advice: &SpecAdvice) -> TicketVerdict {
         harms.push("Your SDK retries without the key.".to_owned());
     }
     harms.extend(describe_failures(advice.spec(), &failed));
-    harms.extend(why_it_never_completes(&advice.searched_spec(), advice.current_policy_results()));
+    harms.extend(why_it_never_completes(&advice.searched_spec(), &advice.current));
     if harms.is_empty() {
         harms.push(advice.negative_verdict());
     }
     TicketVerdict::NotSafe { summary: summary(advice, &failed), harms: without_repeats(harms) }
 }
 
-fn summary(advice: &SpecAdvice, failed: &[FailedAssumption]) -> String {
+fn summary(advice: &Advice, failed: &[FailedAssumption]) -> String {
     let Some(failure) = advice.simulate_example_failure() else {
-        let summary = match advice.current_policy_results().never_works {
+        let summary = match advice.current.never_works {
             Some(OutcomeKind::HonestUnknown) => "your client cannot finish its task without a person",
             Some(_) => "your client never completes its task",
             None => "it is unknown whether your client is safe",
@@ -56,8 +56,8 @@ fn summary(advice: &SpecAdvice, failed: &[FailedAssumption]) -> String {
 }
 
 /// Why the service cannot recognise this client's repeats, if its key is to blame.
-pub(super) fn flaw_of_key(advice: &SpecAdvice) -> Option<&'static str> {
-    let does_harm = advice.current_policy_results().example_failure().is_some();
+pub(super) fn flaw_of_key(advice: &Advice) -> Option<&'static str> {
+    let does_harm = advice.current.example_failure().is_some();
     if !does_harm || !advice.spec().settings().contract.stores_keys() {
         return None;
     }

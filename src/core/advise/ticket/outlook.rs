@@ -1,8 +1,9 @@
 //! The part of a [ticket](super) that says how far its steps go: the simulated result, and the remaining risks.
 
 use super::{TicketLine, without_repeats};
+use crate::advise::Advice;
+use crate::advise::Remedy;
 use crate::advise::limits::search_bounds;
-use crate::advise::spec::SpecAdvice;
 use crate::advise::text::why_it_never_completes;
 use crate::model::number::thousands;
 use crate::model::spec::RunSpec;
@@ -25,24 +26,23 @@ pub struct Outlook {
 
 impl Outlook {
     /// It lists no risks, because the verdict names them as its conditions.
-    pub(super) fn of_safe_client(advice: &SpecAdvice) -> Self {
+    pub(super) fn of_safe_client(advice: &Advice) -> Self {
         Self {
-            result: Some(describe_pass(advice.spec(), advice.current_policy_results())),
+            result: Some(describe_pass(advice.spec(), &advice.current)),
             untested: Some(advice.untested_sentence()),
             ..Self::default()
         }
     }
 
-    pub(super) fn after_changes(advice: &SpecAdvice, changes: &Changes) -> Self {
+    pub(super) fn after_changes(advice: &Advice, changes: &Changes) -> Self {
         let mut outlook = Self { risks: remaining_risks(changes), ..Self::default() };
-        let results = advice.results();
-        let was_fix_checked = results.proposes_changes() || results.meanwhile.is_some();
+        let was_fix_checked = advice.proposes_changes() || advice.stopgap.is_some();
         if !was_fix_checked {
             return outlook;
         }
 
         let checked_run = advice.recommended_spec();
-        let check = results.recommended_results();
+        let check = advice.recommended_results();
         // The check tries only a few faults at a time, so it can miss a risk that the service has to remove, such as a
         // key that expires during many retries. Such a pass is not reported.
         if check.passes() && !changes.changes_service() {
@@ -51,13 +51,13 @@ impl Outlook {
         }
 
         let problem = why_it_never_completes(&checked_run, check);
-        let is_in_verdict = problem == why_it_never_completes(&advice.searched_spec(), advice.current_policy_results());
+        let is_in_verdict = problem == why_it_never_completes(&advice.searched_spec(), &advice.current);
         if !is_in_verdict {
             outlook.risks.extend(problem);
         }
 
         let only_needs_person = check.is_harmless() && !changes.changes_service();
-        if results.found_no_remedy() && !only_needs_person {
+        if matches!(advice.remedy, Remedy::None) && !only_needs_person {
             outlook.risks.push("The check could not confirm that these changes are enough.".to_owned());
         }
         outlook

@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 use serde::Deserialize;
 
-use crate::advise::spec::SpecAdvice;
+use crate::advise::Advice;
 use crate::model::SimDuration;
 use crate::model::number::counted;
 use crate::model::spec::{PinOptions, RunSpec};
@@ -85,13 +85,13 @@ pub(super) enum Lookup {
 
 impl Procedure {
     /// `changes` lead from the user's client to the recommended one.
-    pub(super) fn new(advice: &SpecAdvice, changes: &[ClientChange], blanks: &Blanks<'_>) -> Self {
+    pub(super) fn new(advice: &Advice, changes: &[ClientChange], blanks: &Blanks<'_>) -> Self {
         let sends_once = blanks.deadline().is_none();
         let steps = if sends_once { &TEMPLATES.send_once } else { &TEMPLATES.resend };
         let contract = &blanks.run.settings().contract;
 
         let must_stop_resending = changes.contains(&ClientChange::SendOnce);
-        let heading = if must_stop_resending && advice.results().is_safe() && is_retention_guessed(contract) {
+        let heading = if must_stop_resending && advice.is_safe() && is_retention_guessed(contract) {
             &TEMPLATES.heading_for_guess
         } else if !must_stop_resending && is_client_sound(advice, changes) {
             &TEMPLATES.heading_to_confirm
@@ -113,11 +113,11 @@ impl Procedure {
 }
 
 /// Whether the client is right as the user described it. Its service, or a person, may still do harm.
-fn is_client_sound(advice: &SpecAdvice, changes: &[ClientChange]) -> bool {
+fn is_client_sound(advice: &Advice, changes: &[ClientChange]) -> bool {
     if advice.record_overrides_failed() || advice.record_overrides_lost_key() {
         return false;
     }
-    advice.results().is_safe() || changes.iter().all(|change| matches!(change, ClientChange::LetPersonWait(_)))
+    advice.is_safe() || changes.iter().all(|change| matches!(change, ClientChange::LetPersonWait(_)))
 }
 
 impl Blanks<'_> {

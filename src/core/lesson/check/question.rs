@@ -13,7 +13,6 @@ use crate::lesson::form::{Question, ScreenName};
 use crate::lesson::{BeatStaging, Choice, ResolvedBeat, ResolvedQuestion, limits};
 use crate::model::Time;
 use crate::model::number::counted;
-use crate::model::spec::RunSpec;
 use crate::model::text::width;
 
 const OPTION_COUNT_RANGE: std::ops::RangeInclusive<usize> = 2..=4;
@@ -59,8 +58,8 @@ impl Resolver {
         }
     }
 
-    /// Finds the run that the answer page plays, and the time at which it ends. Also sets `staging.answer_run` and
-    /// `staging.answer.stop`. `asked_at` is `None` if the question's own time was invalid.
+    /// Finds the run that the answer page plays, and the time at which it ends. Also sets `staging.answer.stop`.
+    /// `asked_at` is `None` if the question's own time was invalid.
     pub(super) fn resolve_question(
         &mut self,
         beat_path: &str,
@@ -73,7 +72,6 @@ impl Resolver {
         let path = format!("{beat_path}.question.reveal");
 
         let separate_run = reveal.run.as_ref().map(|run| self.add_stated_run(&path, run));
-        staging.answer_run = separate_run.map(|run| self.runs[run].spec.clone());
         let run = separate_run.unwrap_or(question_run);
         self.check_versus_run(&path, reveal.versus.as_ref(), run);
 
@@ -97,7 +95,7 @@ impl Resolver {
             right: options.iter().position(|option| option.right).ok_or(ErrorReported)?,
             ask,
             options,
-            reveal_run: staging.answer_run.as_ref().map(RunSpec::to_scenario),
+            reveal_run: separate_run.map(|run| self.runs[run].spec.clone()),
             reveal_at: answer_ends_at,
             reveal_say: reveal.say.unwrap_or_default(),
         })

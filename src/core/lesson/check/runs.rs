@@ -11,7 +11,7 @@ use crate::lesson::form::Beat;
 use crate::lesson::moment::Moment;
 use crate::lesson::presentation::{hides_picture, versus_run};
 use crate::lesson::run_task::RunTask;
-use crate::lesson::{BeatStaging, Finding, ResolvedBeat, Versus, View};
+use crate::lesson::{Finding, ResolvedBeat, Versus, View};
 use crate::model::spec::RunSpec;
 use crate::model::spec::file::SpecFile;
 use crate::model::{Fault, Scenario, Strategy, Time, json};
@@ -144,14 +144,13 @@ impl Resolver {
     /// A page without `at` stays at 00:00. That is fine if its answer or a later page plays the same run.
     pub(super) fn warn_of_runs_that_never_play(&mut self) {
         for (path, index) in &self.beats_without_at {
-            let staging = &self.stagings[*index];
-            if !draws_run_up_to_at(&self.beats[*index], staging) {
+            let beat = &self.beats[*index];
+            if !draws_run_up_to_at(beat) {
                 continue;
             }
 
-            let later_beats = self.beats.iter().zip(&self.stagings).skip(*index);
-            let mut beats_of_run = later_beats.take_while(|(_, later)| later.run == staging.run);
-            if !beats_of_run.any(|(beat, later)| plays_run(beat, later)) {
+            let mut beats_of_run = self.beats[*index..].iter().take_while(|later| later.run == beat.run);
+            if !beats_of_run.any(plays_run) {
                 let message = "this page has no at, so its run never plays; add \"at\": \"end\", \
                                or \"at\": \"start\" to stay at 00:00";
                 self.warnings.push(Finding::at_path(path, message));
@@ -161,12 +160,13 @@ impl Resolver {
 }
 
 /// A summary always plays to its end.
-fn draws_run_up_to_at(beat: &ResolvedBeat, staging: &BeatStaging) -> bool {
-    beat.screen != View::Summary && staging.page.slide.is_none() && !hides_picture(&staging.page)
+fn draws_run_up_to_at(beat: &ResolvedBeat) -> bool {
+    let page = &beat.staging.page;
+    beat.screen != View::Summary && page.slide.is_none() && !hides_picture(page)
 }
 
-fn plays_run(beat: &ResolvedBeat, staging: &BeatStaging) -> bool {
+fn plays_run(beat: &ResolvedBeat) -> bool {
     let answer_continues =
-        beat.question.is_some() && (staging.answer_run.is_none() || staging.answer_run == staging.run);
-    answer_continues || (draws_run_up_to_at(beat, staging) && beat.at > Time::ZERO)
+        beat.question.as_ref().is_some_and(|question| question.reveal_run.as_ref().is_none_or(|run| *run == beat.run));
+    answer_continues || (draws_run_up_to_at(beat) && beat.at > Time::ZERO)
 }

@@ -26,15 +26,12 @@ const TEXT_PARAGRAPHS_MAX: usize = 20;
 const BARS_MAX: usize = 4;
 
 impl Resolver {
-    /// Checks and collects the staging of a beat's pages. The caller adds their runs, and the times at which their
-    /// clocks stop.
+    /// Checks and collects the staging of a beat's pages. The caller adds the times at which their clocks stop.
     pub(super) fn resolve_staging(&mut self, path: &str, chapter: &ChapterOutline, beat: &Beat) -> BeatStaging {
         self.check_page(path, beat);
         BeatStaging {
             page: self.resolve_page_staging(path, beat),
             answer: self.resolve_answer_staging(path, beat),
-            run: None,
-            answer_run: None,
             answer_note: beat.question.as_ref().and_then(|question| question.reveal.note.clone()),
             chapter_duration: chapter.duration,
             short_chapter_duration: chapter.short_duration.or(chapter.duration),

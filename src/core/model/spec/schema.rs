@@ -10,9 +10,8 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Value, json};
 
 use super::PinOptions;
-use crate::model::circumstance::WhatIfEntry;
+use crate::model::SimDuration;
 use crate::model::json::SCHEMA_FIELD;
-use crate::model::{Scenario, SimDuration};
 
 /// The schema of a file that holds a `T`.
 pub fn schema_of_file<T: JsonSchema>() -> Schema {

@@ -83,17 +83,6 @@ impl ServiceChange {
         }
     }
 
-    pub(crate) const fn contract_field(self) -> &'static str {
-        match self {
-            Self::HonourKeys => "keys",
-            Self::KeepKeysForever => "retention",
-            Self::LockKey => "inProgress",
-            Self::HoldLock => "lock",
-            Self::SaveAtomically => "recorded",
-            Self::ReplayResponse => "repeat",
-        }
-    }
-
     pub(crate) fn sentence(self) -> String {
         format!("The service must {}.", self.duty())
     }

@@ -43,7 +43,7 @@ impl LessonState {
     /// Whether the page may mention idempotency keys. A lesson may do so from its first run with a key onwards. A quiz,
     /// or a lesson that has no such run, may do so on every page.
     pub(crate) fn has_introduced_keys(&self) -> bool {
-        let first_with_key = self.lesson.beats.iter().position(|beat| beat.scenario.strategy.key != KeySource::None);
+        let first_with_key = self.lesson.beats.iter().position(|beat| *beat.run.key_source() != KeySource::None);
         self.is_quiz_in_any_phase() || first_with_key.is_none_or(|index| index <= self.page().beat)
     }
 
@@ -51,7 +51,7 @@ impl LessonState {
     /// has just introduced.
     fn gets_automatic_diff(&self, current: &Strategy) -> bool {
         // An author who asks for code anywhere in the lesson has chosen where the diffs go.
-        let author_asks_for_code = self.beat_stagings.iter().any(|stagings| stagings.page.code.is_some());
+        let author_asks_for_code = self.lesson.beats.iter().any(|beat| beat.staging.page.code.is_some());
         if author_asks_for_code {
             return false;
         }
@@ -84,6 +84,6 @@ impl LessonState {
     fn previous_contract(&self, current: &Contract) -> Option<&Contract> {
         let earlier = self.lesson.beats[..=self.page().beat].iter().rev();
         let chapter = earlier.take_while(|beat| beat.chapter == self.beat().chapter);
-        chapter.map(|beat| &beat.scenario.contract).find(|contract| *contract != current)
+        chapter.map(|beat| &beat.run.settings().contract).find(|contract| *contract != current)
     }
 }

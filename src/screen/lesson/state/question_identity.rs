@@ -39,11 +39,11 @@ impl QuestionIdentity {
             let Some(question) = &beat.question else { continue };
             let options: Vec<_> = question.options.iter().map(|option| &option.text).collect();
             let feedback: Vec<_> = question.options.iter().map(|option| &option.why).collect();
-            let headline = lesson.beat_stagings.get(index).map(|staging| &staging.answer.headline);
+            let headline = &beat.staging.answer.headline;
             let answer = json!([question.right, feedback, headline, question.reveal_say]);
             identities.push(Self {
                 wording: wording_hash(&question.ask, &options),
-                run: hash(json!(lesson.run_of_beat(index))),
+                run: hash(json!(beat.run)),
                 context: hash(json!([index, beat.title, beat.at, beat.say, answer])),
                 choices: Some(hash(json!([options, question.right]))),
             });

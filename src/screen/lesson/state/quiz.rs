@@ -8,7 +8,7 @@
 //! | Taking the quiz | Question 1, Question 2, Results |
 //! | Reviewing it | Results, Answer 1, Answer 2 |
 
-use retryscope_core::lesson::{Lesson, Talk, quizzes};
+use retryscope_core::lesson::Lesson;
 
 use super::{LessonState, Page, PageKind};
 use crate::lesson::quiz_score::{QuestionScore, question_scores};
@@ -17,22 +17,14 @@ use crate::lesson::workshop::WorkshopQuiz;
 impl LessonState {
     /// Opens a lesson as a quiz: all questions first, then the results, then each answer.
     pub fn quiz(lesson: Lesson) -> Self {
-        // A built-in quiz has staging that hides the revealing parts of each run. A bare `Lesson` has lost that
-        // staging, so look for the built-in `Talk`, which holds both the lesson and its staging.
-        let mut built_in = quizzes().into_iter().filter_map(|json| Talk::from_json(json).ok());
-        let talk = built_in.find(|talk| talk.lesson == lesson).unwrap_or_else(|| lesson.into());
-        Self::quiz_of_talk(talk)
-    }
-
-    pub(crate) fn quiz_of_talk(talk: Talk) -> Self {
-        let mut quiz = Self { beat_stagings: talk.staging, ..Self::new(talk.lesson) };
+        let mut quiz = Self { first_advanced_page: None, ..Self::new(lesson) };
         quiz.start_quiz_questions();
         quiz
     }
 
     /// One of a workshop's two quizzes. The room votes by phone, and the quiz counts as already opened (`begun`).
-    pub(crate) fn of_workshop(talk: Talk, which: WorkshopQuiz) -> Self {
-        Self { room: true, phones: true, begun: true, workshop_quiz: Some(which), ..Self::quiz_of_talk(talk) }
+    pub(crate) fn of_workshop(lesson: Lesson, which: WorkshopQuiz) -> Self {
+        Self { room: true, phones: true, begun: true, workshop_quiz: Some(which), ..Self::quiz(lesson) }
     }
 
     pub(super) fn start_quiz_questions(&mut self) {

@@ -3,10 +3,6 @@
 //!
 //! A [beat](retryscope_core::lesson) names a run, and the simulated time at which its page ends. An answer page has its
 //! own end time, and may show another run.
-//!
-//! Each run is stored twice. The beat has it as a `Scenario`. The beat's staging has the complete `RunSpec`. This
-//! module prefers the spec. But a user of the library can open a lesson without any staging, through
-//! `LessonState::new`, and then only the scenario exists.
 
 use std::time::Duration;
 
@@ -36,13 +32,8 @@ impl LessonState {
             return self.run_of_beat(page.beat);
         };
 
-        let answer_spec = self.beat_stagings.get(page.beat).and_then(lesson::answer_run);
-        match (answer_spec, &question.reveal_run) {
-            (Some(spec), _) => spec.clone(),
-            (None, Some(scenario)) => RunSpec::from_scenario(scenario.clone()),
-            // The answer has no run of its own, so it continues the run of the question page.
-            (None, None) => self.run_of_beat(page.beat),
-        }
+        // An answer without a run of its own continues the run of the question page.
+        question.reveal_run.clone().unwrap_or_else(|| self.run_of_beat(page.beat))
     }
 
     fn end_time_of(&self, page: Page) -> Time {
@@ -63,10 +54,8 @@ impl LessonState {
         self.run_of_beat(self.page().beat)
     }
 
-    /// The spec in a beat's staging, or the beat's scenario if the lesson has no staging.
     pub(super) fn run_of_beat(&self, beat: usize) -> RunSpec {
-        let spec = self.beat_stagings.get(beat).and_then(lesson::run);
-        spec.cloned().unwrap_or_else(|| RunSpec::from_scenario(self.lesson.beats[beat].scenario.clone()))
+        self.lesson.beats[beat].run.clone()
     }
 
     /// The name, run and end time of each fix that an earlier page has tried. A header lists these fixes:
@@ -88,10 +77,9 @@ impl LessonState {
     /// The task of the first page. An opening slide with the default task is skipped, because a lesson may state its
     /// task only in its runs.
     pub(crate) fn task(&self) -> &Task {
-        let task_of = |beat: usize| &self.lesson.beats[beat].scenario.task;
-        let is_slide = |beat: usize| self.beat_stagings.get(beat).is_some_and(|staging| staging.page.slide.is_some());
-        let first = (0..self.lesson.beats.len()).find(|beat| !is_slide(*beat) || *task_of(*beat) != Task::default());
-        task_of(first.unwrap_or(0))
+        let beats = &self.lesson.beats;
+        let first = beats.iter().find(|beat| beat.staging.page.slide.is_none() || *beat.task() != Task::default());
+        first.unwrap_or(&beats[0]).task()
     }
 
     /// How the model rewords a retry in this lesson, such as "Invoice for March" for "March invoice". It comes from the

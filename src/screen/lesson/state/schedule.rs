@@ -58,8 +58,7 @@ impl LessonState {
         let beat = self.pages[index].beat;
         let pages = self.pages_of_chapter(self.lesson.beats[beat].chapter).len();
         // Each beat keeps a copy of its chapter's duration in its staging.
-        let staging = self.beat_stagings.get(beat)?;
-        let duration = chapter_duration(staging)?;
+        let duration = chapter_duration(&self.lesson.beats[beat].staging)?;
         Some(duration.as_ms() / pages as u64)
     }
 }

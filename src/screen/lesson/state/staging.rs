@@ -1,6 +1,6 @@
 //! Looks up a page's staging, and lists the page's contents as plain text.
 //!
-//! Each entry of `beat_stagings` holds two stagings for one beat, `page` and `answer`. The kind of page picks one:
+//! Each beat has two stagings, `page` and `answer`. The kind of page picks one:
 //!
 //! | `PageKind` | The page | Its staging |
 //! |---|---|---|
@@ -32,10 +32,11 @@ impl LessonState {
     }
 
     pub(super) fn staging_of(&self, page: Page) -> &Staging {
-        match (self.beat_stagings.get(page.beat), page.kind) {
-            (Some(stagings), OrdinaryPage | PageKind::Question) => &stagings.page,
-            (Some(stagings), PageKind::Answer) => &stagings.answer,
-            (None, _) | (_, PageKind::Results) => &DEFAULT_STAGING,
+        let stagings = &self.lesson.beats[page.beat].staging;
+        match page.kind {
+            OrdinaryPage | PageKind::Question => &stagings.page,
+            PageKind::Answer => &stagings.answer,
+            PageKind::Results => &DEFAULT_STAGING,
         }
     }
 
@@ -46,7 +47,7 @@ impl LessonState {
 
     /// Whether one of the pages is a recipe.
     pub(crate) fn has_recipe(&self) -> bool {
-        self.beat_stagings.iter().any(|stagings| !recipe_decisions(&stagings.page).is_empty())
+        self.lesson.beats.iter().any(|beat| !recipe_decisions(&beat.staging.page).is_empty())
     }
 
     /// Whether the page has only text: a question without a picture, or the results of a quiz.
@@ -60,8 +61,7 @@ impl LessonState {
 
     /// Whether the current beat asks its question without a picture. The answer's page may still have a picture.
     pub(crate) fn is_asked_without_picture(&self) -> bool {
-        let is_hidden =
-            self.beat_stagings.get(self.page().beat).is_some_and(|stagings| lesson::hides_picture(&stagings.page));
+        let is_hidden = lesson::hides_picture(&self.beat().staging.page);
         is_hidden && self.beat().question.is_some()
     }
 
@@ -72,7 +72,7 @@ impl LessonState {
 
     pub(super) fn presenter_note_of(&self, page: Page) -> Option<&Text> {
         if page.kind == PageKind::Answer
-            && let Some(note) = self.beat_stagings.get(page.beat).and_then(answer_note)
+            && let Some(note) = answer_note(&self.lesson.beats[page.beat].staging)
         {
             return Some(note);
         }

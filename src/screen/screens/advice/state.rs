@@ -13,7 +13,7 @@
 //! | Type | Holds |
 //! |---|---|
 //! | `Advice` | The verdict and the fix |
-//! | `SpecAdvice` | An `Advice` with the `RunSpec` that it is about |
+//! | `Advice` | An `Advice` with the `RunSpec` that it is about |
 //! | `Assessment` | An `Advice` with an example run to draw |
 //!
 //! | Module | Job |
@@ -29,14 +29,13 @@ mod search;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, OnceLock};
 
-use retryscope_core::advise::{self, Advice, Answer, Question};
+use retryscope_core::advise::{Advice, Answer, Question, without_fault_or_expectations};
 use retryscope_core::internal::advise::{
-    Certainty, GivenAnswers, SpecAdvice, Ticket, answer_text_in, is_relevant, is_same_spec, questions_on_screen,
-    without_fault_or_expectations,
+    Certainty, GivenAnswers, Ticket, answer_text_in, is_relevant, is_same_spec, questions_on_screen,
 };
 use retryscope_core::internal::recipe::cites_own_source;
 use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::model::{Contract, Scenario};
+use retryscope_core::model::Contract;
 use retryscope_core::trace::Trace;
 
 use self::pages::RetentionStatus;
@@ -54,7 +53,7 @@ pub(crate) enum Page {
 }
 
 #[derive(Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "the flags are independent, and two are released fields")]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct AdviceState {
     // ── Navigation ──
     /// The questions that the answers so far have left relevant.
@@ -98,22 +97,17 @@ pub struct AdviceState {
     advice_before_fix: Option<OwnAdvice>,
     /// Whether the latest change to an answer has ended that preview.
     has_left_preview: bool,
-
-    // ── Released API: these public fields cannot be renamed, so they have clearer getters ──
-    /// The background search, which finds the advice and a run to draw. The app reads it through `search()`.
-    pub told: BackgroundTask<Assessment>,
-    /// Whether the user asked for a fix. The app reads it through `is_fix_requested()`.
-    pub mended: bool,
-    /// Whether to save the advice as soon as the search ends. The app reads it through `is_save_requested()`.
-    pub saves: bool,
-    /// `run_from_answers` as a `Scenario`, without its fault. The released `scenario()` borrows this copy.
-    scenario: Scenario,
+    /// The background search, which finds the advice and a run to draw.
+    pub search: BackgroundTask<Assessment>,
+    pub(crate) is_fix_requested: bool,
+    /// Whether to save the advice as soon as the search ends.
+    pub(crate) is_save_requested: bool,
 }
 
 /// The advice on the user's own answers, which is kept during the preview of its fix.
 #[derive(Debug)]
 struct OwnAdvice {
-    advice: SpecAdvice,
+    advice: Advice,
     ticket: Ticket,
 }
 
@@ -122,7 +116,7 @@ struct OwnAdvice {
 pub struct Assessment {
     pub advice: Advice,
     /// The run to draw: the counterexample or, for a safe client, a lost response that it survives.
-    pub shown: Option<Trace>,
+    pub example: Option<Trace>,
 }
 
 impl AdviceState {
@@ -160,11 +154,9 @@ impl AdviceState {
             refusal: Arc::default(),
             advice_before_fix: None,
             has_left_preview: false,
-
-            told: BackgroundTask::default(),
-            mended: false,
-            saves: false,
-            scenario: advise::without_fault(&run.to_scenario()),
+            search: BackgroundTask::default(),
+            is_fix_requested: false,
+            is_save_requested: false,
         }
     }
 
@@ -175,7 +167,7 @@ impl AdviceState {
     }
 
     /// The client and the service that the answers describe.
-    pub(crate) const fn spec(&self) -> &RunSpec {
+    pub const fn spec(&self) -> &RunSpec {
         &self.run_from_answers
     }
 
@@ -183,7 +175,7 @@ impl AdviceState {
         self.chosen_contract.clone_from(contract);
         self.given = given;
         // A search that has started may have read the answers differently.
-        *self.search_mut() = BackgroundTask::default();
+        self.search = BackgroundTask::default();
     }
 
     /// Whether the user has opened a file that describes a real service, such as a probe's scenario.
@@ -210,8 +202,8 @@ impl AdviceState {
     /// Returns the run that the app should play, which is the counterexample if there is one. The answers will be kept
     /// when the user comes back from watching it.
     pub(crate) fn leave_for_example_run(&mut self) -> RunSpec {
-        let run = match &self.search().latest {
-            Some(assessment) => self.spec_advice(&assessment.advice).example_run(),
+        let run = match &self.search.latest {
+            Some(assessment) => self.advice_on_answers(&assessment.advice).example_run(),
             None => without_fault_or_expectations(&self.run_from_answers),
         };
         self.run_expected_on_return = without_fault_or_expectations(&run);
@@ -220,7 +212,7 @@ impl AdviceState {
 
     /// The run that illustrates the verdict, once the search has a result.
     pub(super) fn example_trace(&self) -> Option<&Trace> {
-        self.search().latest.as_ref()?.shown.as_ref()
+        self.search.latest.as_ref()?.example.as_ref()
     }
 
     pub fn question(&self) -> &Question {
@@ -234,42 +226,5 @@ impl AdviceState {
     fn asks_about_client(&self) -> bool {
         let is_about_service = self.question().answers.iter().any(Answer::is_of_service);
         !is_about_service
-    }
-}
-
-// The released API. `Scenario` and `Advice` cannot hold circumstances, or a pinned or hashed key, so these methods
-// convert from and to the types that the app uses.
-impl AdviceState {
-    /// The client and the service that the answers describe.
-    pub const fn scenario(&self) -> &Scenario {
-        &self.scenario
-    }
-}
-
-// Clearer names for public fields that cannot be renamed.
-impl AdviceState {
-    /// The background search. Its result, an `Assessment`, holds the advice and the example run.
-    pub(crate) const fn search(&self) -> &BackgroundTask<Assessment> {
-        &self.told
-    }
-
-    pub(crate) const fn search_mut(&mut self) -> &mut BackgroundTask<Assessment> {
-        &mut self.told
-    }
-
-    pub(crate) const fn is_fix_requested(&self) -> bool {
-        self.mended
-    }
-
-    const fn mark_fix_requested(&mut self) {
-        self.mended = true;
-    }
-
-    pub(crate) const fn is_save_requested(&self) -> bool {
-        self.saves
-    }
-
-    const fn is_save_requested_mut(&mut self) -> &mut bool {
-        &mut self.saves
     }
 }

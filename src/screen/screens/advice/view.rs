@@ -33,7 +33,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &AdviceState, input
         Page::Details => "Advice  details".to_owned(),
         Page::Recipe => "Advice  the recipe".to_owned(),
     };
-    let service = format!("service: {}", wording::service_name(&state.scenario().contract));
+    let service = format!("service: {}", wording::service_name(&state.spec().settings().contract));
     let body = chrome::draw_title_and_footer(frame, area, input, &title, &service);
 
     let width = body.width.min(COLUMNS_MAX);
@@ -97,7 +97,7 @@ fn draw_prompt(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: 
 
 /// Why there is no result to show: the search is still running, or it would take too long.
 fn search_status(appearance: Appearance, state: &AdviceState, columns: usize) -> Vec<Line<'static>> {
-    let search = state.search();
+    let search = &state.search;
     let is_waiting_to_start = search.is_due();
     // A search that would take too long ends without a result.
     let has_ended = !search.is_running() && !is_waiting_to_start;
@@ -105,7 +105,7 @@ fn search_status(appearance: Appearance, state: &AdviceState, columns: usize) ->
         let reason = format!("Not checked: {}.", state.refusal());
         return lines::wrap_styled(appearance, StyleRole::WARNING, &reason, columns);
     }
-    let pending_save = if state.is_save_requested() { ", then saving" } else { "" };
+    let pending_save = if state.is_save_requested { ", then saving" } else { "" };
     let progress = match state.simulated_runs() {
         0 => "waiting to start".to_owned(),
         runs => format!("{} so far", counted(runs, "run")),

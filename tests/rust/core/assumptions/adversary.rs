@@ -8,9 +8,9 @@ use proptest::prelude::*;
 use proptest::sample::{Index, select};
 use proptest::strategy::ValueTree as _;
 use proptest::test_runner::TestRunner;
+use retryscope::advise::Advice;
 use retryscope::search::fix::NEVER;
 use retryscope::trace::{Message, Payload, Report, Trace};
-use retryscope_core::internal::advise::SpecAdvice;
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
@@ -227,9 +227,9 @@ impl Attack {
 
 /// The name and the limit of each assumption, if the policy is valid and approved.
 fn approval(policy: &Value) -> Option<Vec<(&'static str, Option<u64>)>> {
-    let spec = RunSpec::from_json(&policy.to_string()).ok().filter(SpecAdvice::is_affordable)?;
-    let advice = SpecAdvice::judge(&spec, &NEVER);
-    let named = advice.results().is_safe().then(|| advice.assumptions().relied_on)?;
+    let spec = RunSpec::from_json(&policy.to_string()).ok().filter(Advice::is_affordable)?;
+    let advice = Advice::judge(&spec, &NEVER);
+    let named = advice.is_safe().then(|| advice.assumptions().relied_on)?;
     Some(named.iter().map(|one| (one.kind.name(), one.time_limit.map(retryscope::model::SimDuration::as_ms))).collect())
 }
 

@@ -6,7 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use regex_lite::Regex;
 use retryscope::export::page;
-use retryscope::lesson::Talk;
+use retryscope::lesson::Lesson;
 use retryscope::model::text::escape_markup;
 use retryscope::model::{Scenario, Time, gallery};
 use retryscope_core::internal::recipe;
@@ -34,13 +34,13 @@ fn lesson() -> LessonState {
         return LessonState::built_in();
     }
 
-    let mut talk = Talk::built_in();
-    for chapter in &mut talk.lesson.chapters {
+    let mut talk = Lesson::built_in();
+    for chapter in &mut talk.chapters {
         chapter.extra = !SAMPLED_CHAPTERS.contains(&chapter.title.as_str());
     }
     let sample = talk.short();
-    assert_eq!(sample.lesson.chapters.len(), SAMPLED_CHAPTERS.len(), "a sampled chapter was renamed");
-    LessonState::of_talk(sample)
+    assert_eq!(sample.chapters.len(), SAMPLED_CHAPTERS.len(), "a sampled chapter was renamed");
+    LessonState::new(sample)
 }
 
 struct Page {
@@ -63,7 +63,7 @@ impl Page {
     /// A lesson of one chapter.
     fn of_beats(beats: &Value) -> Self {
         let file = json!({ "title": "My talk", "about": "A test.", "chapters": [{ "title": "One", "beats": beats }] });
-        Self::of_lesson(&LessonState::of_talk(Talk::from_json(&file.to_string()).expect("a lesson")))
+        Self::of_lesson(&LessonState::new(Lesson::from_json(&file.to_string()).expect("a lesson")))
     }
 
     /// The sections other than the runs of a summary.
@@ -275,7 +275,7 @@ fn the_appendix_links_to_each_of_its_chapters_and_back_to_the_last_page_of_the_l
     ]);
     let file = json!({ "title": "My talk", "about": "A test.", "chapters": chapters });
 
-    let page = Page::of_lesson(&LessonState::of_talk(Talk::from_json(&file.to_string()).expect("a lesson")));
+    let page = Page::of_lesson(&LessonState::new(Lesson::from_json(&file.to_string()).expect("a lesson")));
 
     let navigation = between(&page.html, "<nav id=\"appendix\"", "</nav>");
     assert!(navigation.contains(r##"<a href="#2" class="return"><span>Back to the lesson<"##), "{navigation}");

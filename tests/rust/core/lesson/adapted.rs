@@ -1,6 +1,6 @@
 //! The built-in lesson about other tasks: it keeps only the pages and the sentences that are true of them.
 
-use retryscope::lesson::{Talk, full_text, starter, warnings};
+use retryscope::lesson::{Lesson, full_text, starter, warnings};
 use retryscope::model::Scenario;
 use retryscope::model::Task;
 use retryscope_core::internal::circumstance::{Circumstance, CircumstanceKind};
@@ -42,8 +42,9 @@ fn two_operations_are_confused_only_if_no_argument_contains_the_id() {
         (json!("a visit"), json!("a visit")),
     ] {
         let text = full_text(&sms(&json!({ "about": first })));
-        let beats = Talk::from_json(&text).unwrap().lesson.beats;
-        let run = &beats.iter().rfind(|beat| beat.title.as_str() == "A retry or a new operation?").unwrap().scenario;
+        let beats = Lesson::from_json(&text).unwrap().beats;
+        let run =
+            &beats.iter().rfind(|beat| beat.title.as_str() == "A retry or a new operation?").unwrap().run.settings();
         assert_eq!(run.others[0].task.as_ref().unwrap().args.map()["about"], second);
         for claim in [
             LOST_OPERATION,
@@ -59,8 +60,8 @@ fn two_operations_are_confused_only_if_no_argument_contains_the_id() {
 #[test]
 fn a_talk_that_lacks_every_optional_page_is_valid() {
     let text = full_text(&sms(&json!({ "text": "See you at visit-311 tomorrow" })));
-    let talk = Talk::from_json(&text).unwrap();
-    assert_eq!(talk.lesson.beats.len() + 5, Talk::built_in().lesson.beats.len());
+    let talk = Lesson::from_json(&text).unwrap();
+    assert_eq!(talk.beats.len() + 5, Lesson::built_in().beats.len());
     assert_eq!(warnings(&text), []);
 }
 
@@ -113,8 +114,8 @@ fn a_copy_of_an_earlier_template_still_opens() {
     let beat = json!({ "screen": "text", "say": ["{{why not skip}}", "{{step 1}} {{reworded field}}"] });
     let chapters = json!([{ "title": "One", "beats": [beat] }]);
     let file = json!({ "title": "Mine", "about": "A talk.", "task": "{{task}}", "chapters": chapters });
-    let talk = Talk::from_json(&file.to_string()).unwrap();
-    assert!(talk.lesson.beats[0].say[0].starts_with("Because a second invoice"));
+    let talk = Lesson::from_json(&file.to_string()).unwrap();
+    assert!(talk.beats[0].say[0].starts_with("Because a second invoice"));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::fs;
 
 use retryscope::challenge::Challenge;
-use retryscope::lesson::{Talk, full_text, starter, warnings};
+use retryscope::lesson::{Lesson, full_text, starter, warnings};
 use retryscope::model::{Scenario, Task};
 use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
@@ -63,7 +63,7 @@ fn the_schema_and_the_reader_agree_on_the_forms_of_a_field() {
     ] {
         let file = lesson(&json!([[{ "run": run(), "headline": "A point.", field: value }]]));
 
-        assert_eq!(Talk::from_json(&file.to_string()).is_ok(), is_valid, "{file}");
+        assert_eq!(Lesson::from_json(&file.to_string()).is_ok(), is_valid, "{file}");
         assert_eq!(validates(&schema, &schema, &file), is_valid, "{file}");
     }
 }
@@ -74,7 +74,7 @@ fn a_file_may_name_its_schema_in_a_string() {
     let scenario = run().to_string();
     let challenge = include_str!("../../../data/releases/c728acd9/files/challenge-starter.json");
     let readers: [(&str, &str, Accepts); 5] = [
-        ("lesson schema", starter(), |text| Talk::from_json(text).is_ok()),
+        ("lesson schema", starter(), |text| Lesson::from_json(text).is_ok()),
         ("schema", &scenario, |text| RunSpec::from_json(text).is_ok()),
         ("schema", &scenario, |text| Scenario::from_json(text).is_ok()),
         ("challenge schema", challenge, |text| Challenge::from_json(text).is_ok()),
@@ -101,7 +101,7 @@ fn question(reveal: &Value) -> Value {
 fn one_string_means_the_same_as_a_list_of_it() {
     let talk = |say: Value| {
         let asking = json!({ "run": run(), "say": say, "question": question(&json!({ "say": say })) });
-        Talk::from_json(&lesson(&json!([[asking, { "screen": "text", "say": say }]])).to_string()).unwrap()
+        Lesson::from_json(&lesson(&json!([[asking, { "screen": "text", "say": say }]])).to_string()).unwrap()
     };
 
     assert_eq!(talk(json!("One\u{1b}.")), talk(json!(["One\u{1b}."])));
@@ -112,18 +112,18 @@ fn one_pane_means_the_same_as_a_list_of_it() {
     let talk = |panes: Value| {
         let reveal = json!({ "say": "Two.", "focus": panes });
         let asking = json!({ "run": run(), "focus": panes, "hide": panes, "question": question(&reveal) });
-        Talk::from_json(&lesson(&json!([[asking]])).to_string()).unwrap()
+        Lesson::from_json(&lesson(&json!([[asking]])).to_string()).unwrap()
     };
 
     assert_eq!(talk(json!("wire")), talk(json!(["in-flight"])));
 }
 
 /// A lesson about an SMS, whose only run has this task.
-fn talk_with_run_task(task: &Value) -> Result<Talk, String> {
+fn talk_with_run_task(task: &Value) -> Result<Lesson, String> {
     let mut file = lesson(&json!([[{ "run": run(), "at": "end", "say": "One." }]]));
     file["task"] = json!({ "id": "parcel-7", "tool": "send_sms", "args": { "to": "100", "text": "Soon" } });
     file["chapters"][0]["beats"][0]["run"]["task"] = task.clone();
-    Talk::from_json(&file.to_string()).map_err(|errors| errors.to_string())
+    Lesson::from_json(&file.to_string()).map_err(|errors| errors.to_string())
 }
 
 #[test]
@@ -136,7 +136,7 @@ fn a_task_without_a_tool_changes_that_of_the_lesson() {
         ),
         (json!({ "id": "b", "tool": "call", "args": {} }), json!({ "id": "b", "tool": "call", "args": {} })),
     ] {
-        assert_eq!(json!(talk_with_run_task(&task).unwrap().lesson.beats[0].scenario.task), expected);
+        assert_eq!(json!(talk_with_run_task(&task).unwrap().beats[0].task()), expected);
     }
 }
 
@@ -161,10 +161,9 @@ fn an_edit_of_the_task_of_a_new_lesson_reaches_every_run() {
         // This chapter puts a copy of the arguments in the ledger, as the guide says.
         file["chapters"].as_array_mut().unwrap().retain(|chapter| chapter["title"] != "Can a lookup be wrong?");
 
-        let talk = Talk::from_json(&file.to_string()).unwrap();
+        let talk = Lesson::from_json(&file.to_string()).unwrap();
 
-        let runs =
-            talk.lesson.beats.iter().map(|beat| &beat.scenario).filter(|run| &*run.task.tool != "create_cluster");
+        let runs = talk.beats.iter().map(|beat| beat.run.settings()).filter(|run| &*run.task.tool != "create_cluster");
         for run in runs {
             for task in run.others.iter().filter_map(|other| other.task.as_ref()).chain([&run.task]) {
                 assert_eq!((&*task.tool, &task.args.map()["customer"]), ("edited", &json!("globex")));
@@ -232,7 +231,7 @@ fn an_editor_can_explain_every_field_preset_and_pattern() {
 
 fn warned_paths(chapters: &Value) -> Vec<String> {
     let text = lesson(chapters).to_string();
-    Talk::from_json(&text).unwrap();
+    Lesson::from_json(&text).unwrap();
     warnings(&text).into_iter().map(|warning| warning.path).collect()
 }
 

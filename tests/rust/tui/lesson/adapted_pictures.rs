@@ -1,6 +1,6 @@
 //! The pictures of a talk about another task show that task's values, and show them alike.
 
-use retryscope::lesson::Talk;
+use retryscope::lesson::Lesson;
 use retryscope::model::Task;
 use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::LessonState;
@@ -19,7 +19,7 @@ fn chapter(title: &str, args: &str) -> App {
     let task = format!(r#"{{ "id": "shipment-4812", "tool": "book_pickup", "args": {args}, "effect": {effect} }}"#);
     let task: Task = serde_json::from_str(&task).expect("a task");
 
-    let mut app = start(LessonState::of_talk(Talk::about(&task).expect("a lesson")));
+    let mut app = start(LessonState::new(Lesson::about(&task).expect("a lesson")));
     turn_until(&mut app, |lesson| &*lesson.beat().title == title);
     app
 }

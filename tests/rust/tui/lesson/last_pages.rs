@@ -1,6 +1,6 @@
 //! The three pages that end the talk: no key at all, the recipe, and the summary.
 
-use retryscope::lesson::{Talk, full_text};
+use retryscope::lesson::{Lesson, full_text};
 use retryscope::model::Task;
 use retryscope_core::internal::recipe;
 use retryscope_core::internal::what_if::WhatIfQuestion;
@@ -19,7 +19,7 @@ fn shipment(args: &Value, id: &str) -> App {
     let effect = json!({ "noun": "shipment", "plural": "shipments", "verb": "books", "done": "booked" });
     let task = json!({ "id": id, "tool": "create_shipment", "args": args, "effect": effect });
     let task: Task = serde_json::from_value(task).expect("a task");
-    start(LessonState::of_talk(Talk::from_json(&full_text(&task)).expect("a lesson")))
+    start(LessonState::new(Lesson::from_json(&full_text(&task)).expect("a lesson")))
 }
 
 fn chapter_title(app: &App) -> &str {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use retryscope::lesson::Talk;
+use retryscope::lesson::Lesson;
 use retryscope_screen::app::App;
 use retryscope_screen::frame::input::Medium;
 use retryscope_screen::lesson::state::LessonState;
@@ -20,7 +20,7 @@ struct PlayingPage {
 impl PlayingPage {
     fn new(beat: &Value) -> Self {
         let file = json!({ "title": "T", "about": "A", "chapters": [{ "title": "C", "beats": [beat] }] });
-        let lesson = LessonState::of_talk(Talk::from_json(&file.to_string()).unwrap());
+        let lesson = LessonState::new(Lesson::from_json(&file.to_string()).unwrap());
         let mut app = App::with_lesson(lesson, Appearance::default()).unwrap();
         app.replace_medium(Medium::Page);
         Self { schedule: app.lesson_state().page_schedule(&[app.trace()]), app }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use retryscope::challenge::Challenge;
-use retryscope::lesson::{Talk, from_str, full_text, quizzes};
+use retryscope::lesson::{Lesson, full_text, quizzes};
 use retryscope::model::{Scenario, Task};
 use retryscope_core::internal::lesson::quiz_about;
 use retryscope_screen::app::App;
@@ -74,7 +74,7 @@ fn no_page_about_another_task_mentions_the_payment() {
 
 fn own_talk(scenario: &str) -> App {
     let task = Scenario::from_json(scenario).expect("a scenario").task;
-    start(LessonState::of_talk(Talk::from_json(&full_text(&task)).expect("a lesson")))
+    start(LessonState::new(Lesson::from_json(&full_text(&task)).expect("a lesson")))
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn the_quiz_uses_the_task_of_the_lesson() {
         let options = app.lesson_state().beat().question.iter().flat_map(|question| &question.options);
         assert!(options.into_iter().all(|option| !option.why.contains("charge") && !option.why.contains("ch_")));
     });
-    assert_eq!(quiz_about(&Task::default(), None).lesson, from_str(quizzes()[0]).expect("a quiz"));
+    assert_eq!(quiz_about(&Task::default(), None), Lesson::from_json(quizzes()[0]).expect("a quiz"));
 }
 
 #[test]
@@ -164,9 +164,9 @@ fn the_first_page_has_another_verb_only_if_the_tasks_own_repeats_its_noun() {
         (["refund", "refunds", "issues", "issued"], "Please issue a refund for", "Refunds issued"),
         (["postcard", "postcards", "posts", "posted"], "Please post a postcard for", "Postcards posted"),
     ] {
-        let talk = Talk::about(&task_with_words(effect)).expect("a lesson");
+        let talk = Lesson::about(&task_with_words(effect)).expect("a lesson");
 
-        let shown = text(&paint(&start(LessonState::of_talk(talk)), (120, 40)));
+        let shown = text(&paint(&start(LessonState::new(talk)), (120, 40)));
 
         assert!(shown.contains(request) && shown.contains(records), "{shown}");
     }
@@ -177,7 +177,7 @@ fn no_page_refunds_a_refund() {
     let task = task_with_words(["refund", "refunds", "refunds", "refunded"]);
     let mut all = full_text(&task);
 
-    each_page(start(LessonState::of_talk(Talk::about(&task).expect("a lesson"))), |app| {
+    each_page(start(LessonState::new(Lesson::about(&task).expect("a lesson"))), |app| {
         all += &retryscope::report::story::text(app.trace());
     });
 
@@ -243,7 +243,7 @@ fn the_rewording_of_an_sms_is_visible_and_no_field_is_cut_to_a_stub() {
         "Delivery failed. We will try again on Monday.",
     ] {
         let mut reworded = 0;
-        each_page(start(LessonState::of_talk(Talk::from_json(&full_text(&sms(body))).expect("a lesson"))), |app| {
+        each_page(start(LessonState::new(Lesson::from_json(&full_text(&sms(body))).expect("a lesson"))), |app| {
             let is_reworded = shows_reworded_retry(app);
             for size in [SIZE, (120, 40)].into_iter().filter(|_| is_reworded) {
                 let stage = Stage::of(app, size);
@@ -276,7 +276,7 @@ fn the_changed_words_of_a_long_rewording_are_visible() {
     let drift = serde_json::Map::from_iter([("body".to_owned(), format!("{opening} within a day").into())]);
     let own = retryscope_core::internal::lesson::full_text_with_rewording(&sms(&format!("{opening} tomorrow")), &drift);
     let mut pages = 0;
-    each_page(start(LessonState::of_talk(Talk::from_json(&own.text).expect("a lesson"))), |app| {
+    each_page(start(LessonState::new(Lesson::from_json(&own.text).expect("a lesson"))), |app| {
         if shows_reworded_retry(app) {
             let shown = screen(app);
             assert!(shown.contains("…tomorrow") && shown.contains("…within a day"), "{shown}");
@@ -289,12 +289,12 @@ fn the_changed_words_of_a_long_rewording_are_visible() {
 #[test]
 fn the_printed_lesson_is_the_one_that_l_opens() {
     let scenario = Scenario::from_json(EMAIL).expect("a scenario");
-    let printed = Talk::from_json(&full_text(&scenario.task)).expect("a valid lesson");
+    let printed = Lesson::from_json(&full_text(&scenario.task)).expect("a valid lesson");
     for (state, talk) in [(LessonState::built_in(), printed.clone()), (LessonState::built_in_short(), printed.short())]
     {
         let opened = lesson_from(&scenario, state);
-        assert_eq!(opened.lesson_state().lesson, talk.lesson);
-        let from_file = start(LessonState::of_talk(talk));
+        assert_eq!(opened.lesson_state().lesson, talk);
+        let from_file = start(LessonState::new(talk));
         // The key bars differ in where Esc leads.
         assert!(screen(&opened).lines().take(23).eq(screen(&from_file).lines().take(23)));
     }
@@ -303,14 +303,14 @@ fn the_printed_lesson_is_the_one_that_l_opens() {
 #[test]
 fn a_lesson_file_keeps_its_own_task() {
     let scenario = Scenario::from_json(EMAIL).expect("a scenario");
-    let app = lesson_from(&scenario, LessonState::of_talk(Talk::built_in()));
+    let app = lesson_from(&scenario, LessonState::new(Lesson::built_in()));
     assert!(screen(&app).contains("acme"));
 }
 
 #[test]
 fn an_sms_is_whole_on_the_first_page_and_is_saved_with_its_recipient() {
     let task = sms("Reminder: your dentist appointment is tomorrow at 10:30. Reply C to cancel.");
-    let mut app = start(LessonState::of_talk(Talk::about(&task).expect("a lesson")));
+    let mut app = start(LessonState::new(Lesson::about(&task).expect("a lesson")));
     for size in [SIZE, (120, 40)] {
         let shown = text(&paint(&app, size));
         assert_eq!(shown.matches("cancel.").count(), 2, "{shown}");

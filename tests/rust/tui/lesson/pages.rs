@@ -1,6 +1,6 @@
 //! Checks that hold for every page of the lesson.
 
-use retryscope::lesson::Talk;
+use retryscope::lesson::Lesson;
 use retryscope::model::Text;
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::lesson::state::{LessonState, PageKind};
@@ -190,7 +190,7 @@ fn the_agent_column_does_not_answer_an_open_question() {
 #[test]
 fn a_lesson_with_overlong_text_can_still_be_presented() {
     let long = Text::new(&"lengthy ".repeat(240));
-    let mut lesson = Talk::built_in().lesson;
+    let mut lesson = Lesson::built_in();
     lesson.title = long.clone();
     for beat in &mut lesson.beats {
         beat.say = vec![long.clone()];

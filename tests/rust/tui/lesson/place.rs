@@ -1,6 +1,6 @@
 //! A speaker never loses the talk: the summary is the same however it is reached, and one key cannot quit.
 
-use retryscope::lesson::{Talk, full_text};
+use retryscope::lesson::{Lesson, full_text};
 use retryscope::model::{Fault, Strategy, Task};
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::keys::ControlFlow;
@@ -13,14 +13,14 @@ use crate::tui::paint::{press, press_in_vain, press_unchecked, screen};
 
 /// A page whose run has a strategy of its own, and a rewording.
 fn mid_talk() -> App {
-    page_where(|lesson| lesson.page().kind == PageKind::Answer && lesson.beat().scenario.strategy.drift.is_some())
+    page_where(|lesson| lesson.page().kind == PageKind::Answer && lesson.beat().run.settings().strategy.drift.is_some())
 }
 
 fn with_closing_page() -> App {
     let mut file: Value = serde_json::from_str(&full_text(&Task::default())).expect("JSON");
     let closing = json!({"title": "Closing", "beats": [{"screen": "text", "title": "Goodbye"}]});
     file["chapters"].as_array_mut().expect("chapters").push(closing);
-    start(LessonState::of_talk(Talk::from_json(&file.to_string()).expect("a lesson")))
+    start(LessonState::new(Lesson::from_json(&file.to_string()).expect("a lesson")))
 }
 
 #[track_caller]
@@ -48,7 +48,7 @@ fn the_summary_has_the_talks_runs_and_questions_however_it_is_reached() {
     for (keys, has_closing_page) in effort::sampled(ways.into_iter().flat_map(|keys| [(keys, false), (keys, true)]), 3)
     {
         let mut app = if has_closing_page { with_closing_page() } else { lesson() };
-        while app.lesson_state().beat().scenario.strategy.drift.is_none() {
+        while app.lesson_state().beat().run.settings().strategy.drift.is_none() {
             super::forward(&mut app);
         }
         press(&mut app, keys);

@@ -1,7 +1,7 @@
 //! Lessons that were written for earlier releases.
 
 use ratatui::style::Modifier;
-use retryscope::lesson::{Pane, Talk};
+use retryscope::lesson::{Lesson, Pane};
 use retryscope_core::internal::lesson::has_progress_bar;
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::lesson::state::LessonState;
@@ -35,8 +35,8 @@ fn every_page_of_a_released_lesson_shows_its_words_and_its_focus() {
     let releases = sampled(support::releases::all(), 3);
     for (release, name) in releases.flat_map(|release| [(release, "lesson"), (release, "lesson-starter")]) {
         let file = support::repository(format!("tests/data/releases/{release}/files/{name}.json"));
-        let talk = Talk::from_json(&std::fs::read_to_string(file).expect("a fixture")).expect("a valid lesson");
-        each_page(start(LessonState::of_talk(talk)), |app| {
+        let talk = Lesson::from_json(&std::fs::read_to_string(file).expect("a fixture")).expect("a valid lesson");
+        each_page(start(LessonState::new(talk)), |app| {
             let lesson = app.lesson_state();
             for size in sampled([SIZE, (60, 18), (120, 40)], 3) {
                 let shown = text(&paint(app, size));
@@ -81,8 +81,8 @@ fn focus_highlights_its_column_in_every_theme() {
 #[test]
 fn a_released_lesson_keeps_its_progress_bar_and_the_code_above_its_run() {
     let file = support::repository("tests/data/releases/2d0c0110/files/lesson.json");
-    let talk = Talk::from_json(&std::fs::read_to_string(file).expect("a fixture")).expect("a valid lesson");
-    let mut app = start(LessonState::of_talk(talk));
+    let talk = Lesson::from_json(&std::fs::read_to_string(file).expect("a fixture")).expect("a valid lesson");
+    let mut app = start(LessonState::new(talk));
 
     turn_until(&mut app, |lesson| has_progress_bar(lesson.staging()));
     let shown = text(&paint(&app, (120, 40)));

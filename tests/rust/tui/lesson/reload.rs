@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use retryscope::lesson::{Talk, warnings};
+use retryscope::lesson::{Lesson, warnings};
 use retryscope_screen::app::App;
 use retryscope_screen::app::lesson_file::ReloadedLesson;
 use retryscope_screen::lesson::state::LessonState;
@@ -83,7 +83,7 @@ impl Drop for Author {
 
 fn read(path: &Path) -> Result<ReloadedLesson, String> {
     let text = fs::read_to_string(path).unwrap();
-    let lesson = Talk::from_json(&text).map(LessonState::of_talk).map_err(|errors| errors.to_string())?;
+    let lesson = Lesson::from_json(&text).map(LessonState::new).map_err(|errors| errors.to_string())?;
     Ok(ReloadedLesson { lesson, warnings: warnings(&text).iter().map(ToString::to_string).collect() })
 }
 

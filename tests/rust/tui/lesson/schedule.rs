@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use retryscope::lesson::Talk;
+use retryscope::lesson::Lesson;
 use retryscope::model::SimDuration;
 use retryscope_core::internal::lesson::chapter_duration;
 use retryscope_screen::app::App;
@@ -18,19 +18,19 @@ use super::{first_question, forward, start};
 use crate::tui::paint::{SIZE, drawn, press, screen, text};
 
 /// Four pages. After the first, the plan has 2 minutes for the next two, and 1 for the last. `--short` halves the two.
-fn talk() -> Talk {
+fn talk() -> Lesson {
     let slide = json!({ "screen": "text", "title": "Hi", "note": "Smile." });
     let chapters = json!([
         { "title": "One", "duration": "5m", "beats": [slide] },
         { "title": "Two", "duration": "2m", "shortDuration": "1m", "beats": [slide, slide] },
         { "title": "Three", "duration": "1m", "beats": [slide] },
     ]);
-    Talk::from_json(&json!({ "title": "Mine", "about": "A talk.", "chapters": chapters }).to_string())
+    Lesson::from_json(&json!({ "title": "Mine", "about": "A talk.", "chapters": chapters }).to_string())
         .expect("a lesson")
 }
 
-fn on_page_3_after(talk: Talk, seconds: u64) -> App {
-    let mut app = start(LessonState::of_talk(talk));
+fn on_page_3_after(talk: Lesson, seconds: u64) -> App {
+    let mut app = start(LessonState::new(talk));
     press(&mut app, "→ →");
     app.advance(Duration::from_secs(seconds));
     app
@@ -82,11 +82,11 @@ fn the_guide_has_the_schedule_of_the_lesson() {
     let table = guide.lines().skip_while(|line| !line.starts_with("| From the chapter")).skip(2);
     let rows: Vec<Vec<&str>> =
         table.take_while(|line| line.starts_with('|')).map(|line| line.split('|').map(str::trim).collect()).collect();
-    for (talk, column, slot) in [(Talk::built_in().short(), 3, 14), (Talk::built_in(), 4, 25)] {
+    for (talk, column, slot) in [(Lesson::built_in().short(), 3, 14), (Lesson::built_in(), 4, 25)] {
         let mut planned: Vec<u64> = Vec::new();
-        for (index, chapter) in talk.lesson.chapters.iter().enumerate().take(talk.main_chapters) {
-            let first_beat = talk.lesson.beats.iter().position(|beat| beat.chapter == index).expect("a beat");
-            let ms = chapter_duration(&talk.staging[first_beat]).map(SimDuration::as_ms).expect("a duration");
+        for (index, chapter) in talk.chapters.iter().enumerate().take(talk.main_chapters) {
+            let first_beat = talk.beats.iter().position(|beat| beat.chapter == index).expect("a beat");
+            let ms = chapter_duration(&talk.beats[first_beat].staging).map(SimDuration::as_ms).expect("a duration");
             if rows.iter().any(|row| row[1] == &*chapter.title) {
                 planned.push(0);
             }

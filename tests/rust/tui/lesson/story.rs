@@ -1,6 +1,6 @@
 //! The story of the built-in lesson: what each page shows and hides.
 
-use retryscope::lesson::{Slide, from_str, quizzes};
+use retryscope::lesson::{Lesson, Slide, quizzes};
 use retryscope::model::strategy::KeySource;
 use retryscope::model::{Contract, Fault, Scenario, Strategy};
 use retryscope_core::internal::lesson::fold_statement;
@@ -89,7 +89,7 @@ fn keys_are_not_mentioned_before_their_page() {
 
 #[test]
 fn no_page_or_note_names_a_path_in_the_repository() {
-    let quizzes = quizzes().map(|text| LessonState::quiz(from_str(text).expect("a quiz")));
+    let quizzes = quizzes().map(|text| LessonState::quiz(Lesson::from_json(text).expect("a quiz")));
     for state in [built_in_lesson()].into_iter().chain(quizzes) {
         each_page(start(state), |app| {
             let notes = notes_window::lines(Some(&app.presenter_notes()), 200).into_iter().map(|(_, line)| line);
@@ -198,7 +198,7 @@ fn exploring_shows_the_code_of_the_side_that_was_switched_last() {
 /// A lesson describes its service in its own words.
 #[test]
 fn a_contract_is_named_only_outside_the_lesson() {
-    let mut app = page_where(|lesson| lesson.beat().scenario.contract != Contract::default());
+    let mut app = page_where(|lesson| lesson.beat().run.settings().contract != Contract::default());
     let label = format!("service: {}", app.trace().scenario().contract.name);
     assert!(!screen(&app).contains(&label), "{}", screen(&app));
     press(&mut app, EXPLORE);
@@ -221,7 +221,7 @@ fn a_contract_is_named_only_outside_the_lesson() {
 
 #[test]
 fn no_title_or_code_gives_away_an_open_question() {
-    let quizzes = quizzes().map(|text| LessonState::quiz(from_str(text).expect("a quiz")));
+    let quizzes = quizzes().map(|text| LessonState::quiz(Lesson::from_json(text).expect("a quiz")));
     for state in quizzes.into_iter().chain([built_in_lesson()]) {
         let mut questions = 0;
         each_page(start(state), |app| {
@@ -249,7 +249,7 @@ fn no_title_or_code_gives_away_an_open_question() {
 
 #[test]
 fn a_quiz_numbers_its_questions_and_answers_alike() {
-    let quiz = from_str(quizzes()[0]).expect("a quiz");
+    let quiz = Lesson::from_json(quizzes()[0]).expect("a quiz");
     let mut quiz = LessonState::quiz(quiz);
     let mut titles = vec![quiz.title()];
     while quiz.turn_to_next_page() {
@@ -305,7 +305,7 @@ fn the_short_lesson_has_20_pages_and_shows_the_pinned_key_under_a_late_request()
     let mut app = start(LessonState::built_in_short());
     assert_eq!(app.lesson_state().page_number_and_count().1, 20);
     super::turn_until(&mut app, |lesson| {
-        let run = &lesson.beat().scenario;
+        let run = &lesson.beat().run.settings();
         (&*run.strategy.name, &*run.fault.name) == ("pinned-key", "late-commit")
     });
     assert!(!app.lesson_state().is_advanced());

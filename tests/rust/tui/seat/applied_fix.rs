@@ -2,13 +2,11 @@
 
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
-use retryscope::advise::{Question, default_scenario};
+use retryscope::advise::{Advice, Question, default_scenario};
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Contract, Fault, SimDuration};
 use retryscope::search::fix::NEVER;
-use retryscope_core::internal::advise::{
-    SpecAdvice, all_questions, answer_text_in, is_relevant, service_title, spec_with_answers,
-};
+use retryscope_core::internal::advise::{all_questions, answer_text_in, is_relevant, service_title, spec_with_answers};
 use retryscope_core::internal::recipe::fix::Changes;
 use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::app::seat::SeatTemplate;
@@ -112,11 +110,10 @@ fn a_policy_that_is_built_again_from_the_rows_gets_the_displayed_verdict() {
         }
         phone.show_rows();
 
-        let rebuilt = SpecAdvice::judge(&rebuilt_from_rows(|question| phone.row(&question.label)), &NEVER);
+        let rebuilt = Advice::judge(&rebuilt_from_rows(|question| phone.row(&question.label)), &NEVER);
 
         let shown = phone.text();
-        let verdict_and_example =
-            rebuilt.verdict_lines().into_iter().take(if rebuilt.results().is_safe() { 1 } else { 2 });
+        let verdict_and_example = rebuilt.verdict_lines().into_iter().take(if rebuilt.is_safe() { 1 } else { 2 });
         for line in verdict_and_example {
             assert!(words(&shown).contains(&line), "seed {seed}: {line}\n{shown}");
         }
@@ -244,7 +241,7 @@ fn two_taps_reach_any_preset() {
             phone.press("p");
             phone.tap(&service_title(&preset));
 
-            assert_eq!(phone.seat.app().advice_state().unwrap().scenario().contract, preset);
+            assert_eq!(phone.seat.app().advice_state().unwrap().spec().base_scenario().contract, preset);
             assert!(phone.text().contains("Does the service accept"), "{}", phone.text());
         }
     }

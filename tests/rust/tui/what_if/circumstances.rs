@@ -24,7 +24,7 @@ fn restarts(run: &Trace) -> bool {
 
 /// The answer that the reworded retry makes a second charge.
 fn reworded_retry() -> App {
-    page_where(|lesson| lesson.page().kind == PageKind::Answer && lesson.beat().scenario.strategy.hashes_arguments())
+    page_where(|lesson| lesson.page().kind == PageKind::Answer && lesson.beat().run.key_source() == &KeySource::Hashed)
 }
 
 #[test]

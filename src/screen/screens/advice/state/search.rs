@@ -10,8 +10,8 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use retryscope_core::advise::{Advice, Remedy, TOO_LONG};
-use retryscope_core::internal::advise::{SpecAdvice, Ticket, describe_refusal};
+use retryscope_core::advise::{Advice, TOO_LONG};
+use retryscope_core::internal::advise::{Ticket, describe_refusal};
 use retryscope_core::internal::spec::RunSpec;
 
 use super::{AdviceState, Assessment, OwnAdvice, Page};
@@ -23,12 +23,12 @@ const ALL_WORK_DONE: (usize, usize) = (1, 1);
 impl AdviceState {
     /// Starts the search if it is due, as it is after the user has changed an answer or asked for a fix.
     pub(crate) fn start_search_with(&mut self, spawner: &Spawner) {
-        if !self.search().is_due() {
+        if !self.search.is_due() {
             return;
         }
         let run_from_answers = self.run_from_answers.clone();
-        let stage_one_advice = self.latest_advice().map(|advice| self.spec_advice(advice));
-        let needs_fix = self.is_fix_requested();
+        let stage_one_advice = self.latest_advice().map(|advice| self.advice_on_answers(advice));
+        let needs_fix = self.is_fix_requested;
         self.simulated_runs = Arc::default();
         let run_counter = Arc::clone(&self.simulated_runs);
         self.ticket = Arc::default();
@@ -38,17 +38,17 @@ impl AdviceState {
         let given = self.given.clone();
         let run_to_judge = given.run_to_judge(&run_from_answers);
 
-        let result_to_show_meanwhile = self.search().latest.clone();
-        self.search_mut().start_with(spawner, result_to_show_meanwhile, move |publisher| {
+        let result_to_show_meanwhile = self.search.latest.clone();
+        self.search.start_with(spawner, result_to_show_meanwhile, move |publisher| {
             // A search that would take too long ends without a result, which the screen shows as "Not checked".
-            if !SpecAdvice::is_affordable(&run_to_judge) {
+            if !Advice::is_affordable(&run_to_judge) {
                 refusal.get_or_init(|| describe_refusal(&run_to_judge));
                 return;
             }
 
             // Stage 1, unless an earlier search has already judged these answers.
             let mut advice = stage_one_advice
-                .unwrap_or_else(|| SpecAdvice::judge_with_progress(&run_to_judge, &publisher.stop, &run_counter));
+                .unwrap_or_else(|| Advice::judge_with_progress(&run_to_judge, &publisher.stop, &run_counter));
             // Stage 2.
             if needs_fix {
                 advice = advice.with_fix(&publisher.stop, &run_counter).with_answers(run_from_answers, given);
@@ -66,7 +66,7 @@ impl AdviceState {
 
     /// The advice that the search has found so far. Changing an answer discards it.
     fn latest_advice(&self) -> Option<&Advice> {
-        self.search().latest.as_ref().map(|result| &result.advice)
+        self.search.latest.as_ref().map(|result| &result.advice)
     }
 
     /// The number of runs that the background search has simulated so far.
@@ -74,15 +74,16 @@ impl AdviceState {
         self.simulated_runs.load(Ordering::Relaxed)
     }
 
-    /// Pairs `advice` with the run that the answers describe.
-    pub(crate) fn spec_advice(&self, advice: &Advice) -> SpecAdvice {
-        SpecAdvice::new(self.given.run_to_judge(&self.run_from_answers), advice.clone())
+    /// `advice` in the words of the current answers. Confirming an answer changes them without a new search.
+    pub(crate) fn advice_on_answers(&self, advice: &Advice) -> Advice {
+        advice
+            .for_equivalent_run(self.given.run_to_judge(&self.run_from_answers))
             .with_answers(self.run_from_answers.clone(), self.given.clone())
     }
 
-    /// [`Self::completed_advice`], paired with the run that the answers describe.
-    pub(crate) fn completed_spec_advice(&self) -> Option<SpecAdvice> {
-        self.completed_advice().map(|advice| self.spec_advice(advice))
+    /// [`Self::completed_advice`], in the words of the current answers.
+    pub(crate) fn completed_advice_on_answers(&self) -> Option<Advice> {
+        self.completed_advice().map(|advice| self.advice_on_answers(advice))
     }
 
     /// Why the search has ended without a result, and which change would help.
@@ -94,7 +95,7 @@ impl AdviceState {
     pub(crate) fn ticket(&self) -> Option<&Ticket> {
         let advice = self.completed_advice()?;
         // A search that was stopped has written none.
-        Some(self.ticket.get_or_init(|| self.spec_advice(advice).ticket()))
+        Some(self.ticket.get_or_init(|| self.advice_on_answers(advice).ticket()))
     }
 
     /// The ticket for the user's own answers, even during the preview of its fix.
@@ -112,7 +113,7 @@ impl AdviceState {
 
     /// The advice including its fix, once the search has ended.
     pub(crate) fn completed_advice(&self) -> Option<&Advice> {
-        if !self.is_fix_requested() || !self.search().has_worker_finished() {
+        if !self.is_fix_requested || !self.search.has_worker_finished() {
             return None;
         }
         self.latest_advice()
@@ -126,9 +127,9 @@ impl AdviceState {
             self.page = Page::Advice;
         }
         // Only the first request restarts the search, which then looks for a fix too.
-        if !self.is_fix_requested() {
-            self.mark_fix_requested();
-            self.search_mut().mark_for_restart();
+        if !self.is_fix_requested {
+            self.is_fix_requested = true;
+            self.search.mark_for_restart();
         }
     }
 
@@ -146,7 +147,7 @@ impl AdviceState {
 
     /// Whether the advice has a fix that is not being previewed yet.
     pub(crate) fn can_preview(&self) -> bool {
-        let has_fix = self.completed_advice().is_some_and(|advice| !matches!(advice.mend, Remedy::Unneeded));
+        let has_fix = self.completed_advice().is_some_and(Advice::proposes_changes);
         has_fix && !self.answers_include_fix()
     }
 
@@ -165,7 +166,7 @@ impl AdviceState {
         self.set_answers(own.advice.answered_spec());
         self.request_fix();
         self.ticket = Arc::new(own.ticket.into());
-        *self.search_mut() = Task::from_result(Assessment::of(own.advice));
+        self.search = Task::from_result(Assessment::of(own.advice));
     }
 
     pub(crate) const fn answers_include_fix(&self) -> bool {
@@ -177,7 +178,7 @@ impl AdviceState {
         let Some(OwnAdvice { advice, .. }) = &self.advice_before_fix else {
             return self.has_left_preview.then_some("These answers no longer include the fix.");
         };
-        if advice.results().is_recommendation_safe() {
+        if advice.is_recommendation_safe() {
             Some("These answers include the fix.")
         } else {
             Some("These answers include the fix for the client.")
@@ -197,8 +198,8 @@ impl AdviceState {
     ///
     /// After [`Self::apply_fix`], the answers describe a client that needs no changes. The user's real client still
     /// needs them, so the checklist uses the advice from before.
-    pub(crate) fn advice_for_real_client(&self) -> Option<SpecAdvice> {
-        self.advice_before_fix.as_ref().map(|own| own.advice.clone()).or_else(|| self.completed_spec_advice())
+    pub(crate) fn advice_for_real_client(&self) -> Option<Advice> {
+        self.advice_before_fix.as_ref().map(|own| own.advice.clone()).or_else(|| self.completed_advice_on_answers())
     }
 
     /// Requests that the checklist be saved as soon as it is ready.
@@ -206,21 +207,20 @@ impl AdviceState {
         if !self.answers_include_fix() {
             self.request_fix();
         }
-        *self.is_save_requested_mut() = true;
+        self.is_save_requested = true;
     }
 
     /// If a save was requested and the checklist is ready, clears that request and returns `true`.
     pub fn take_save(&mut self) -> bool {
         // This tests whether `advice_for_real_client` has a result, without copying it.
         let is_ready = self.answers_include_fix() || self.completed_advice().is_some();
-        is_ready && std::mem::take(self.is_save_requested_mut())
+        is_ready && std::mem::take(&mut self.is_save_requested)
     }
 }
 
 impl Assessment {
     /// The result that the screen shows: the advice, and an example run to draw.
-    fn of(spec_advice: SpecAdvice) -> Self {
-        let example_trace = spec_advice.example_run().simulate().ok();
-        Self { advice: spec_advice.into_advice(), shown: example_trace }
+    fn of(advice: Advice) -> Self {
+        Self { example: advice.example_run().simulate().ok(), advice }
     }
 }

@@ -14,10 +14,8 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::advise::Question;
-use retryscope_core::internal::advise::{
-    RETENTION, answer_index_in, answer_text_in, service_title, without_fault_or_expectations,
-};
+use retryscope_core::advise::{Question, without_fault_or_expectations};
+use retryscope_core::internal::advise::{RETENTION, answer_index_in, answer_text_in, service_title};
 use retryscope_core::model::Contract;
 use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::text::width;
@@ -97,7 +95,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
 pub(super) fn draw_services(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState) {
     let question = "Which service do you call?";
     let presets = Contract::known();
-    let selected = presets.iter().position(|preset| preset.name == state.scenario().contract.name).unwrap_or(0);
+    let selected = presets.iter().position(|preset| preset.name == state.spec().settings().contract.name).unwrap_or(0);
 
     let below_question = chrome::draw_headline(frame, area, input.appearance, question, presets.len());
     let rows = list::draw(frame, below_question, input.appearance, selected, presets.len(), |index, columns| {
@@ -143,7 +141,7 @@ fn draw_answers(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state:
 
 /// Adapts a text about a charge to the effect of the user's task, such as an email.
 fn in_words_of_task(state: &AdviceState, text: &str) -> String {
-    state.scenario().task.effect().substitute_nouns(text)
+    state.spec().settings().task.effect().substitute_nouns(text)
 }
 
 /// Makes the choices at the top of `area` clickable, except for the extra one that takes a typed time.
@@ -225,7 +223,7 @@ fn verdict_or_notice(input: &ViewInput<'_>, state: &AdviceState, area: Rect) -> 
             &format!("{origin} A verdict appears when you answer the questions about your client."),
         );
     }
-    let Some(assessment) = &state.search().latest else {
+    let Some(assessment) = &state.search.latest else {
         return super::search_status(appearance, state, columns);
     };
 
@@ -238,7 +236,7 @@ fn verdict_or_notice(input: &ViewInput<'_>, state: &AdviceState, area: Rect) -> 
 
     let rows = usize::from(area.height);
     let is_safe = assessment.advice.is_safe();
-    let verdict_lines = state.spec_advice(&assessment.advice).verdict_lines();
+    let verdict_lines = state.advice_on_answers(&assessment.advice).verdict_lines();
     let verdict = wrapped(if is_safe { StyleRole::Good } else { StyleRole::Bad }, &verdict_lines[0]);
     let would_cut_conditions = is_safe && text.len() + verdict.len() > rows;
     text.extend(if would_cut_conditions { wrapped(StyleRole::Good, SHORT_SAFE_VERDICT) } else { verdict });

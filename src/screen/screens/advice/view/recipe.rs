@@ -29,7 +29,7 @@ const SPARE_ROWS_MAX: u16 = 4;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, state: &AdviceState) {
     // If resending is not yet safe with the user's service, the headline says so: "Send once for now. …".
-    let warning = state.completed_spec_advice().and_then(|advice| advice.send_once_warning());
+    let warning = state.completed_advice_on_answers().and_then(|advice| advice.send_once_warning());
     let headline = warning.unwrap_or(RECIPE_HEADLINE);
 
     let (code, steps) = wrapped_code(&state.spec().settings().task, area.width);

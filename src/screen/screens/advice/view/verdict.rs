@@ -108,7 +108,9 @@ fn reasons(state: &AdviceState, ticket: &Ticket, area: Rect) -> Vec<TicketLine> 
     let mut lines = ticket.verdict.reasons();
     if matches!(ticket.verdict, TicketVerdict::Safe { .. }) {
         lines.push(TicketLine::Text("In this run, the first response is lost.".to_owned()));
-    } else if let Some(failure) = state.completed_spec_advice().and_then(|advice| advice.simulate_example_failure()) {
+    } else if let Some(failure) =
+        state.completed_advice_on_answers().and_then(|advice| advice.simulate_example_failure())
+    {
         if area.width < SIZE_WITH_HARM.width || area.height < SIZE_WITH_HARM.height {
             lines.clear();
         }

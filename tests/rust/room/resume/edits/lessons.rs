@@ -2,7 +2,7 @@
 
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::TestRng;
-use retryscope::lesson::Talk;
+use retryscope::lesson;
 use retryscope_screen::lesson::state::LessonState;
 use serde_json::{Value, json};
 
@@ -153,6 +153,6 @@ impl Lesson {
     }
 
     pub(super) fn state(&self) -> LessonState {
-        LessonState::of_talk(Talk::from_json(&self.to_json()).unwrap())
+        LessonState::new(lesson::Lesson::from_json(&self.to_json()).unwrap())
     }
 }
