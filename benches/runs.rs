@@ -3,9 +3,9 @@
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use divan::Bencher;
 use divan::counter::ItemsCount;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Fault, Scenario, Strategy, Time};
 use retryscope::sim::{Simulator, simulate};
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::app::App;
 use retryscope_screen::app::draw;
 use retryscope_screen::lesson::state::LessonState;

@@ -5,13 +5,13 @@ use std::time::{Duration, Instant};
 use divan::Bencher;
 use divan::counter::ItemsCount;
 use rayon::prelude::*;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Fault, FaultPlan, Participants, Scenario, Strategy};
 use retryscope::search::explore::Exploration;
 use retryscope::search::map::{Axis, Map, PARAMETERS};
 use retryscope::search::table::{PLANS, plan};
 use retryscope::search::{Bounds, Chances, Forbid, odds};
 use retryscope::sim::Simulator;
-use retryscope_core::internal::spec::RunSpec;
 
 #[path = "search/plain.rs"]
 mod plain;

@@ -3,14 +3,14 @@
 use std::io::{self, BufWriter};
 use std::path::{Path, PathBuf};
 
-use retryscope_core::internal::caveat;
-use retryscope_core::internal::report::{ReportLength, check_advice, write_check_json, write_run_json};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::judgement::caveat;
 use retryscope_core::model::json::{self, quote};
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::task::Name;
 use retryscope_core::model::{gallery, key};
 use retryscope_core::report;
 use retryscope_core::report::check::CheckResult;
+use retryscope_core::report::outline::ReportLength;
 use retryscope_core::trace::Trace;
 use serde_json::{Map, Value};
 
@@ -38,7 +38,7 @@ pub(super) fn print_run(run: &Trace, file: Option<&Path>, format: Format) -> Res
 
     match format {
         Format::Text => print(&report::story::text(run))?,
-        Format::Json => ignore_closed_pipe(write_run_json(run, BufWriter::new(io::stdout().lock())))?,
+        Format::Json => ignore_closed_pipe(report::json::write_run(run, BufWriter::new(io::stdout().lock())))?,
     }
     Ok(EXIT_OK)
 }
@@ -64,11 +64,7 @@ pub(super) fn check_files(files: &[PathBuf], flags: CheckFlags, format: CiFormat
         CiFormat::Text => print(&results.iter().map(CheckResult::text).collect::<String>())?,
         CiFormat::Json => {
             for (file, checked) in files.iter().zip(&results) {
-                ignore_closed_pipe(write_check_json(
-                    checked,
-                    &file.to_string_lossy(),
-                    BufWriter::new(io::stdout().lock()),
-                ))?;
+                ignore_closed_pipe(checked.write_json(&file.to_string_lossy(), BufWriter::new(io::stdout().lock())))?;
             }
         }
         CiFormat::Junit => print(&report::check::junit(&results))?,
@@ -79,7 +75,8 @@ pub(super) fn check_files(files: &[PathBuf], flags: CheckFlags, format: CiFormat
         // advice gets the lines that the file with the most warnings leaves over.
         let warning_lines = warnings.iter().map(Vec::len).max().unwrap_or(0);
         let reserved_lines = warning_lines + CHECK_VERDICT_LINES;
-        if let Some(advice) = check_advice(&results, ReportLength::from_details_flag(details, reserved_lines)) {
+        if let Some(advice) = report::check::advice(&results, ReportLength::from_details_flag(details, reserved_lines))
+        {
             print_advice(&advice);
         }
     }

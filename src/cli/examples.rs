@@ -1,6 +1,6 @@
 //! The examples and exit statuses at the end of each help page.
 
-use retryscope_core::internal::recipe;
+use retryscope_core::recipe;
 
 pub(super) const PROGRAM: &str = "\
 Examples:

@@ -12,13 +12,13 @@ use std::str::FromStr;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::Args;
-use retryscope_core::internal::coverage::without_copies;
-use retryscope_core::internal::report::{ReportLength, explore_text};
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::fault::OutageResponse;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Contract, Fault, SimDuration, Strategy, Text};
 use retryscope_core::report;
+use retryscope_core::report::outline::ReportLength;
 use retryscope_core::search::bounds::{OUTAGES, outage_name};
+use retryscope_core::search::coverage::without_copies;
 use retryscope_core::search::explore::Exploration;
 use retryscope_core::search::{Bounds, Delays, FaultKind, Forbid, table};
 
@@ -290,7 +290,7 @@ fn render(searches: &[(Option<Text>, Exploration)], args: &ExploreArgs) -> Strin
     let searches = searches.iter().map(|(file, search)| (file.as_deref(), search));
     match args.format {
         CiFormat::Text => searches
-            .map(|(file, search)| explore_text(file, search, report_length(search, args)))
+            .map(|(file, search)| report::explore::text(file, search, report_length(search, args)))
             .collect::<Vec<_>>()
             .join("\n"),
         CiFormat::Json => searches.map(|(file, search)| report::explore::json(file, search, json_lines)).collect(),

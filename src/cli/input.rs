@@ -11,11 +11,11 @@ use std::io::{self, BufRead, BufReader, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
 use retryscope_core::challenge::Challenge;
-use retryscope_core::internal::json::with_schema_hints;
-use retryscope_core::internal::lesson::ineffective_marks;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::lesson::check::ineffective_marks;
 use retryscope_core::lesson::{self, Finding, Lesson};
+use retryscope_core::model::json::error::with_schema_hints;
 use retryscope_core::model::json::{self, BYTES_MAX};
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::text::reason;
 use retryscope_core::model::{Scenario, Text};
 use retryscope_core::report::fields;

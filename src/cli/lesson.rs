@@ -5,8 +5,10 @@ mod rewording;
 use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
-use retryscope_core::internal::lesson::{AdaptedLesson, SCHEMA, full_text_with_rewording, ineffective_marks};
 use retryscope_core::lesson;
+use retryscope_core::lesson::check::ineffective_marks;
+use retryscope_core::lesson::form::SCHEMA;
+use retryscope_core::lesson::template::{AdaptedLesson, full_text_with_rewording};
 use retryscope_core::model::by_name::present;
 use retryscope_core::model::{Task, Text, json};
 use rewording::Rewording;

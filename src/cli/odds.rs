@@ -6,8 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::Args;
-use retryscope_core::internal::report::{describe_policy_for_odds, odds_json, odds_text};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Contract, Fault, Strategy};
 use retryscope_core::report;
 use retryscope_core::report::odds::Row;
@@ -84,8 +83,8 @@ pub(super) fn run(args: &OddsArgs) -> Result<u8, Failure> {
     // The report on a file also describes its key, service and circumstances.
     let setup = if file.is_some() { Some(first_spec.describe_setup()) } else { None };
     let text = match args.format {
-        Format::Text => odds_text(&odds, setup.as_ref()),
-        Format::Json => odds_json(&odds, setup.as_ref()),
+        Format::Text => report::odds::text(&odds, setup.as_ref()),
+        Format::Json => report::odds::json(&odds, setup.as_ref()),
     };
     print(&text)?;
     Ok(if partial { INTERRUPTED } else { EXIT_OK })
@@ -126,7 +125,7 @@ impl OddsArgs {
                 }
             };
             // The row describes only the strategy so far. The spec also knows whether the key is hashed or pinned.
-            rows.push(Row { policy: describe_policy_for_odds(spec), ..row });
+            rows.push(Row { policy: report::odds::describe_policy(spec), ..row });
         }
         Ok(rows)
     }

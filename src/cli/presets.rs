@@ -1,8 +1,8 @@
 //! Parses the names of presets, such as `lost-ack`.
 
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::by_name::Preset;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Contract, Fault, Scenario, Strategy};
 
 const ALL: &str = "all";

@@ -5,9 +5,8 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use retryscope_core::advise::Advice;
-use retryscope_core::internal::report::advice_report;
-use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::report;
+use retryscope_core::model::spec::RunSpec;
+use retryscope_core::report::{self, advise as advice_report};
 use retryscope_core::trace::Trace;
 use retryscope_io::files;
 

@@ -8,8 +8,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
-use retryscope_core::internal::recipe;
 use retryscope_core::model::text::cause;
+use retryscope_core::recipe;
 
 use super::input::shown;
 use super::output::{EXIT_OK, Failure, print, with_lf_line_endings};

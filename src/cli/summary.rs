@@ -6,9 +6,8 @@
 
 use std::fmt::Display;
 
-use retryscope_core::internal::caveat;
-use retryscope_core::internal::report::summary_json;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::judgement::caveat;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Contract, Text};
 use retryscope_core::report;
 use retryscope_core::sim::key_reuse_under;
@@ -66,7 +65,7 @@ fn render_table(
     let key_reuse = key_reuse_under(&template.settings().contract);
     Ok(match format {
         SummaryFormat::Text => report::summary::text(&runs, &key_reuse),
-        SummaryFormat::Json => summary_json(&runs, &key_reuse, SUMMARY_BYTES_MAX).ok_or_else(|| {
+        SummaryFormat::Json => report::json::summary_within(&runs, &key_reuse, SUMMARY_BYTES_MAX).ok_or_else(|| {
             format!(
                 "--format json: the summary is larger than the limit of {} MiB, because each charge repeats the task's \
                  arguments; shorten them, lower maxAttempts, or select fewer --faults",

@@ -6,8 +6,8 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::by_name::Preset;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Contract, Fault, Scenario, Strategy};
 use retryscope_core::trace::Trace;
 use retryscope_screen::theme::Theme;

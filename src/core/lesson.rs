@@ -13,20 +13,19 @@
 //!   opening.
 //! - [`full_text`] returns the JSON of the built-in lesson, retold for a given task, such as sending an e-mail.
 
-pub(crate) mod check;
+pub mod check;
 mod earlier;
-pub(crate) mod folding;
-pub(crate) mod form;
+pub mod folding;
+pub mod form;
 pub mod limits;
 mod moment;
-pub(crate) mod outline;
-pub(crate) mod presentation;
-pub(crate) mod retelling;
+pub mod outline;
+pub mod retelling;
 mod run_task;
 #[cfg(feature = "schema")]
-pub(crate) mod schema;
-pub(crate) mod staging;
-pub(crate) mod template;
+pub mod schema;
+pub mod staging;
+pub mod template;
 
 use std::sync::LazyLock;
 

@@ -11,25 +11,22 @@
 //! | [`sim`] | Simulates one run of that input |
 //! | [`trace`] | The output: the run's events, and its state at any instant |
 //! | [`search`] | Simulates many runs, for example to find the faults that break a strategy |
-//! | `judgement` | The verdict on a run, which every screen and report shares |
-//! | `recipe` | The recommended fix, "pin the key" |
-//! | `what_if` | An audience's questions about a run, and the change that answers each |
+//! | [`judgement`] | The verdict on a run, which every screen and report shares |
+//! | [`recipe`] | The recommended fix, "pin the key" |
+//! | [`what_if`] | An audience's questions about a run, and the change that answers each |
 //! | [`advise`] | Advice on a user's own client and service |
 //! | [`challenge`] | Exercises that the simulator and the search grade |
 //! | [`lesson`] | Lessons as data: runs, narration and questions |
 //! | [`report`] | Simulated results as text, JSON, Markdown and `JUnit` |
-//! | `internal` | Items shared with retryscope's other crates, outside the API |
 
 pub mod advise;
 pub mod challenge;
-#[doc(hidden)]
-pub mod internal;
-mod judgement;
+pub mod judgement;
 pub mod lesson;
 pub mod model;
-mod recipe;
+pub mod recipe;
 pub mod report;
 pub mod search;
 pub mod sim;
 pub mod trace;
-mod what_if;
+pub mod what_if;

@@ -15,7 +15,7 @@
 
 pub mod fix;
 pub(crate) mod lifetime;
-pub(crate) mod vendor;
+pub mod vendor;
 
 /// The recipe in full. Each step starts with its verb: name, pin, resend, ask.
 pub const STEPS: [&str; 4] = [

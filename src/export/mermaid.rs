@@ -15,11 +15,10 @@
 //! In a recording of a real client, a message is *unseen* if only its departure or only its arrival was observed. Only
 //! that half is drawn.
 
-use retryscope_core::internal::caveat::{self, Caveat};
-use retryscope_core::internal::{names, steps};
+use retryscope_core::judgement::caveat::{self, Caveat};
 use retryscope_core::model::Time;
 use retryscope_core::trace::story::key_words;
-use retryscope_core::trace::{Delivery, Event, EventKind, Message, OutcomeKind, Payload, Trace};
+use retryscope_core::trace::{Delivery, Event, EventKind, Message, OutcomeKind, Payload, Trace, names, steps};
 
 pub fn diagram(run: &Trace) -> String {
     let mut lines = vec![

@@ -19,5 +19,3 @@ mod mcp;
 pub mod parsers;
 pub mod probe;
 mod process;
-
-pub use retryscope_core::report;

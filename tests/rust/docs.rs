@@ -12,8 +12,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
 use retryscope::model::by_name::Preset as _;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Contract, Fault, Strategy, gallery};
-use retryscope_core::internal::spec::RunSpec;
 
 use crate::support;
 use crate::support::folders;
@@ -123,7 +123,7 @@ fn documented_counts_are_current() {
         assert!(scenarios.contains(&format!("\n| `{name}` |")), "docs/reference/scenarios.md has no row for {name}");
     }
     assert_eq!(
-        retryscope_core::internal::advise::all_questions().len(),
+        retryscope_core::advise::questionnaire::all_questions().len(),
         10,
         "the help and docs say that there are ten questions"
     );

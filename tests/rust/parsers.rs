@@ -150,7 +150,6 @@ fn a_run_is_written_as_json_without_holding_the_output() {
     let run =
         retryscope::sim::simulate(&retryscope::model::Scenario::from_json(&scenario.to_string()).unwrap()).unwrap();
     let mut output = Counter(0);
-    let usage =
-        allocation_counter::measure(|| retryscope_core::internal::report::write_run_json(&run, &mut output).unwrap());
+    let usage = allocation_counter::measure(|| retryscope_core::report::json::write_run(&run, &mut output).unwrap());
     assert!(output.0 > 10_000_000 && usage.bytes_max < 1_000_000, "held {} of {} bytes", usage.bytes_max, output.0);
 }

@@ -7,9 +7,9 @@ use std::path::Path;
 use std::process::Command;
 
 use regex_lite::Regex;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Fault, Scenario};
 use retryscope::trace::Report;
-use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
 use crate::support;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Output;
 
 use regex_lite::Regex;
-use retryscope_core::internal::recipe;
+use retryscope_core::recipe;
 
 use crate::support;
 use crate::support::folders;

@@ -6,13 +6,12 @@ pub(crate) mod generators;
 pub(crate) mod releases;
 pub(crate) mod text;
 
-use retryscope::lesson::BeatStaging;
-use retryscope::lesson::Lesson;
 use retryscope::model::Scenario;
+use retryscope::model::spec::RunSpec;
 use retryscope::search::map::Map;
 use retryscope::trace::Trace;
-use retryscope_core::internal::report::write_run_json;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::lesson::{BeatStaging, Lesson};
+use retryscope_core::report;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -67,7 +66,7 @@ pub(crate) fn main_lesson() -> Lesson {
 /// The output of `retryscope run --format json`.
 pub(crate) fn run_json(run: &Trace) -> Value {
     let mut written = Vec::new();
-    write_run_json(run, &mut written).unwrap();
+    report::json::write_run(run, &mut written).unwrap();
     serde_json::from_slice(&written).unwrap()
 }
 

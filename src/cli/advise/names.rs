@@ -3,8 +3,8 @@
 //! The IDs appear in JSON output, so they cannot change. An unclear one has an alias, which help and errors show
 //! instead. For example, `above=nobody` is shown as `restarts=manual`, and both are accepted.
 
+use retryscope_core::advise::questionnaire::{RETENTION, retention_answer};
 use retryscope_core::advise::{Answer, Question};
-use retryscope_core::internal::advise::{RETENTION, retention_answer};
 use retryscope_core::model::json::quote;
 
 const NOT_SURE: &str = "not-sure";
@@ -85,7 +85,7 @@ pub(super) fn parse<'a>(questions: &'a [Question], argument: &str) -> Result<(&'
 
 #[cfg(test)]
 mod tests {
-    use retryscope_core::internal::advise::all_questions;
+    use retryscope_core::advise::questionnaire::all_questions;
 
     use super::*;
 

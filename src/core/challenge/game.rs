@@ -7,9 +7,9 @@
 //! 00:00 with a latency of 2 s. Holding it at 00:01 delays it beyond the end of the run. If released at 00:36, it needs
 //! 1 s more, so the delay becomes 37 s. No move changes an event that the player has already seen.
 
-pub(crate) mod deadlines;
+pub mod deadlines;
 mod moves;
-pub(crate) mod search;
+pub mod search;
 mod slot;
 mod stops;
 

@@ -19,7 +19,6 @@ mod stop;
 
 use super::form::{Beat, ChapterOutline, Future, Outline, ScreenName};
 use super::limits::{self, Limit};
-use super::presentation::hides_picture;
 use super::{Chapter, Finding, Lesson, MarkedRun, ResolvedBeat, Staging, earlier, paragraph, template};
 use crate::model::by_name::Preset as _;
 use crate::model::{Fault, Strategy, Task, Text, json};
@@ -230,7 +229,7 @@ impl Resolver {
 
         let is_optional = beat.screen.is_slide() || beat.headline.is_some() || beat.question.is_some();
         if let Some(say) = &beat.say {
-            let is_question_without_picture = beat.question.is_some() && hides_picture(page_staging);
+            let is_question_without_picture = beat.question.is_some() && page_staging.hides_picture();
             let limit = if is_question_without_picture { limits::SAY_WITHOUT_PICTURE } else { limits::SAY };
             self.check_sentences(path, say, limit);
         } else if !is_optional {

@@ -11,23 +11,21 @@ use crate::model::{Fault, SimDuration, Text, Time, json};
 
 /// The presentation of a beat's pages. A beat has one page, or two if it asks a question.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct BeatStaging {
     /// The beat's only page, or the page that asks its question.
     pub page: Staging,
     /// The answer page. It is unused if the beat has no question.
     pub answer: Staging,
     /// The presenter note of the answer, if it has its own.
-    pub(crate) answer_note: Option<Text>,
+    pub answer_note: Option<Text>,
     /// The time planned for the beat's whole chapter.
-    pub(crate) chapter_duration: Option<SimDuration>,
+    pub chapter_duration: Option<SimDuration>,
     /// The time that replaces `chapter_duration` in [`Lesson::short`](super::Lesson::short).
     pub(crate) short_chapter_duration: Option<SimDuration>,
 }
 
 /// The presentation of one page. The default is the run screen with nothing emphasised.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Staging {
     /// The page's point, in one line.
     pub headline: Option<Text>,
@@ -49,14 +47,37 @@ pub struct Staging {
     /// A slide that replaces the run screen.
     pub slide: Option<Slide>,
     /// The bar chart of a text slide.
-    pub(crate) bars: Vec<Bar>,
-    pub(crate) call_comparison: Option<Comparison>,
+    pub bars: Vec<Bar>,
+    pub call_comparison: Option<Comparison>,
     /// The name of the fix that the run tries, for the title row.
-    pub(crate) fix_name: Option<Text>,
-    pub(crate) headline_while_playing: Option<Text>,
-    pub(crate) stop: Option<PageStop>,
+    pub fix_name: Option<Text>,
+    pub headline_while_playing: Option<Text>,
+    pub stop: Option<PageStop>,
     /// Whether the page has the progress bar, if there is room.
-    pub(crate) has_progress_bar: bool,
+    pub has_progress_bar: bool,
+}
+
+impl Staging {
+    /// The table on the recipe's slide that says what follows each kind of response. Empty on any other page.
+    pub fn recipe_decisions(&self) -> &[RecipeDecision] {
+        match &self.code {
+            Some(Code::Own(listing)) => &listing.decisions,
+            _ => &[],
+        }
+    }
+
+    /// Whether all three columns of the stage are hidden. A question then has no picture at all.
+    pub fn hides_picture(&self) -> bool {
+        [Pane::Agent, Pane::Wire, Pane::Ledger].iter().all(|pane| self.hide.contains(pane))
+    }
+}
+
+/// The start of a paragraph that is an item of a list.
+pub const LIST_MARKER: &str = "- ";
+
+/// The words after [`LIST_MARKER`], if the paragraph starts with it.
+pub fn list_item(paragraph: &Text) -> Option<&str> {
+    paragraph.strip_prefix(LIST_MARKER)
 }
 
 /// The point at which a page waits for the speaker.
@@ -131,18 +152,16 @@ fn thousandths<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Err
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Versus {
     /// The fault of the second run.
     #[cfg_attr(feature = "schema", schemars(with = "crate::model::by_name::Named<Fault>"))]
-    pub(crate) fault: Fault,
+    pub fault: Fault,
     /// The titles of the page's own run and of the second one.
     pub titles: [Text; 2],
 }
 
 /// A page without a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Slide {
     /// A title, the beat's sentences and a link. At least one of them is present.
     Text {
@@ -159,7 +178,6 @@ pub enum Slide {
 
 /// The code that a page talks about.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Code {
     /// The retry loop, generated from the run's strategy.
     Harness,
@@ -169,11 +187,20 @@ pub enum Code {
     Own(Listing),
 }
 
+impl Code {
+    /// The numbered explanations of single lines, in order. Generated code has none.
+    pub fn steps(&self) -> &[Step] {
+        match self {
+            Self::Own(listing) => &listing.steps,
+            Self::Harness | Self::Service => &[],
+        }
+    }
+}
+
 /// A speaker's own code, in any language.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Listing {
     /// A caption, such as a file name.
     #[serde(default, deserialize_with = "present")]
@@ -189,11 +216,11 @@ pub struct Listing {
     pub highlight: Vec<u16>,
     /// Explanations of single lines, which are numbered in this order.
     #[serde(default)]
-    pub(crate) steps: Vec<Step>,
+    pub steps: Vec<Step>,
     /// What the harness does after each kind of response. A slide shows these decisions in place of the code, until
     /// the speaker presses `C`.
     #[serde(default)]
-    pub(crate) decisions: Vec<RecipeDecision>,
+    pub decisions: Vec<RecipeDecision>,
 }
 
 /// What a harness does after one kind of response.
@@ -265,7 +292,6 @@ impl Step {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Chat {
     /// The user's request.
     pub user: Text,

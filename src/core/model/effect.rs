@@ -19,7 +19,7 @@
 
 mod grammar;
 
-pub(crate) mod argument;
+pub mod argument;
 
 use std::fmt::Write as _;
 use std::sync::LazyLock;

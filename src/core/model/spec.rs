@@ -22,7 +22,7 @@ mod inlining;
 mod pin;
 mod presets;
 #[cfg(feature = "schema")]
-pub(crate) mod schema;
+pub mod schema;
 
 use std::sync::Arc;
 

@@ -9,7 +9,7 @@
 
 mod changes;
 mod free_text;
-pub(crate) mod names;
+pub mod names;
 mod rephrase;
 
 pub(crate) use changes::{drift_changes_operation, is_drift_rewording, model_changes_operation};

@@ -50,11 +50,7 @@ const NO_COPIES_HINT: &str = "Without keys, no client survives a request that th
                               the client can prevent, add --no-copies.";
 
 /// The verdict with its assumptions, the run that proves it and the fix, followed by the bounds and the counts.
-pub fn text(file: Option<&str>, search: &Exploration) -> String {
-    text_of_length(file, search, ReportLength::Full)
-}
-
-pub(crate) fn text_of_length(file: Option<&str>, search: &Exploration, length: ReportLength) -> String {
+pub fn text(file: Option<&str>, search: &Exploration, length: ReportLength) -> String {
     let verdict = SearchVerdict::of(search);
     let mut report = Outline::default();
     add_verdict(&mut report, &subject(file, search), search, &verdict);
@@ -268,5 +264,5 @@ pub fn case(file: Option<&str>, search: &Exploration) -> Case {
         }),
         SearchVerdict::Pass => Found::Passed,
     };
-    Case { name: subject(file, search), found: result, out: text(file, search), err: String::new() }
+    Case { name: subject(file, search), found: result, out: text(file, search, ReportLength::Full), err: String::new() }
 }

@@ -3,7 +3,6 @@
 use std::fmt::Write as _;
 
 use super::build_string;
-use super::unreleased::Skipped;
 use crate::model::text::escape_markup;
 
 /// One test case.
@@ -27,12 +26,20 @@ pub enum Found {
     Error(String),
 }
 
+/// A test case that did not run.
+#[derive(Clone, Debug)]
+pub struct Skipped {
+    pub name: String,
+    pub reason: String,
+}
+
 /// One test suite. It has no timings, so the output is deterministic.
 pub fn suite(name: &str, cases: &[Case]) -> String {
     suite_with_skipped(name, cases, &[])
 }
 
-pub(crate) fn suite_with_skipped(name: &str, cases: &[Case], skipped: &[Skipped]) -> String {
+/// Like [`suite`], with cases that did not run.
+pub fn suite_with_skipped(name: &str, cases: &[Case], skipped: &[Skipped]) -> String {
     let failures = cases.iter().filter(|case| matches!(case.found, Found::Failure(_))).count();
     let errors = cases.iter().filter(|case| matches!(case.found, Found::Error(_))).count();
     build_string(|out| {

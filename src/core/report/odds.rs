@@ -99,7 +99,7 @@ fn describe_strategy(strategy: &Strategy) -> String {
 }
 
 /// Like [`describe_strategy`], but also for hashed and pinned keys, which only a `RunSpec` can describe.
-pub(crate) fn policy_of(spec: &RunSpec) -> String {
+pub fn describe_policy(spec: &RunSpec) -> String {
     key_and_lookup(&spec.to_expanded_json()["strategy"]["key"], &spec.settings().strategy)
 }
 
@@ -111,7 +111,7 @@ fn key_and_lookup(key: &Value, strategy: &Strategy) -> String {
 const SAMPLING_ERROR: f64 = 0.002;
 
 /// The odds as text. If they are for a scenario file, `setup` describes its key, service and circumstances.
-pub(crate) fn text_with_setup(report: &OddsReport<'_>, setup: Option<&SetupDescription>) -> String {
+pub fn text(report: &OddsReport<'_>, setup: Option<&SetupDescription>) -> String {
     let contract = match setup {
         Some(setup) => format!("{} ({setup})", truncated_name(report.contract)),
         None => contract_label(report.contract),
@@ -207,7 +207,7 @@ fn write_legend(out: &mut String, rows: &[Row]) -> std::fmt::Result {
     Ok(())
 }
 
-pub(crate) fn json_with_setup(report: &OddsReport<'_>, setup: Option<&SetupDescription>) -> String {
+pub fn json(report: &OddsReport<'_>, setup: Option<&SetupDescription>) -> String {
     // `likely` lists the faults with a probability above zero, either of lookups or of calls.
     let possible_faults = |of_lookup| {
         report.chances.likely(of_lookup).map(|(kind, probability)| (kind.name(), probability)).collect::<Value>()

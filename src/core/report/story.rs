@@ -27,7 +27,7 @@ use crate::trace::{Event, OutcomeKind, Trace, Verdict};
 
 /// Whether each event's line starts with its time or with a number.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Order {
+enum Order {
     Times,
     /// For a run that has no timestamps.
     Numbers,
@@ -45,7 +45,12 @@ pub fn text(run: &Trace) -> String {
     text_in_order(run, Order::Times)
 }
 
-pub(crate) fn text_in_order(run: &Trace, order: Order) -> String {
+/// Like [`text`], with numbered events, for a run that has no timestamps.
+pub fn numbered(run: &Trace) -> String {
+    text_in_order(run, Order::Numbers)
+}
+
+fn text_in_order(run: &Trace, order: Order) -> String {
     build_string(|out| {
         write_settings(out, run)?;
         write_events(out, run, order)?;

@@ -12,7 +12,7 @@ use crate::trace::{OutcomeKind, Trace};
 
 /// A setting that led to a duplicate or a false report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CulpritSetting {
+pub(crate) enum CulpritSetting {
     /// A queue's lease of this length expired.
     ExpiredLease(SimDuration),
     /// These two agents ran the same operation, or one's effect led to the other's false report.
@@ -26,7 +26,7 @@ impl CulpritSetting {
     /// a fault, a restart or a person explains the harm, or the cause cannot be isolated.
     ///
     /// If the run has a duplicate, this explains the first duplicate, whatever `harm` is.
-    pub fn find(run: &Trace, harm: OutcomeKind) -> Option<Self> {
+    pub(crate) fn find(run: &Trace, harm: OutcomeKind) -> Option<Self> {
         let Some(first) = duplicate::all_in(run).into_iter().next() else { return Self::of_false_report(run, harm) };
         match first.origin {
             DuplicateOrigin::ExpiredLease(lease) => Some(Self::ExpiredLease(lease)),
@@ -97,7 +97,7 @@ impl CulpritSetting {
     }
 
     /// A clause such as "a response takes 45 s, but the client waits only 30 s".
-    pub fn describe(self, spec: &RunSpec) -> String {
+    pub(crate) fn describe(self, spec: &RunSpec) -> String {
         let settings = spec.settings();
         match self {
             Self::ExpiredLease(lease) => describe_lease(lease, settings.contract.processing),

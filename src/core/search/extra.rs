@@ -22,7 +22,6 @@ use crate::model::{AgentId, Fault, FaultPlan, Text};
 
 /// The part of the check that a run belongs to. It decides how a report describes the run's failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Trigger {
     /// Not an extra run: the faults come from the main search, or from the user's scenario file.
     Faults,

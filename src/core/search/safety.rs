@@ -16,7 +16,7 @@
 //! This file simulates the [`ExtraRuns`], and makes a [`Failure`] of a run that does harm.
 //! [`Exploration::failure`](super::Exploration::failure) gives the result of the whole check.
 
-pub(crate) mod assumed;
+pub mod assumed;
 pub(crate) mod sweep;
 mod text;
 
@@ -36,7 +36,6 @@ use crate::trace::{OutcomeKind, Trace, Verdict};
 
 /// The runs that the check adds to the bounded search.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct ExtraRuns {
     /// Grouped by trigger. Each group starts with its simplest run.
     pub(super) runs: Vec<ExtraRun>,
@@ -184,7 +183,6 @@ fn worst_of<'a>(runs: impl Iterator<Item = &'a ExtraRun>) -> Option<OutcomeKind>
 
 /// A run that fails the check.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct Failure {
     /// The part of the check that found it. A plan from the search has [`Trigger::Faults`].
     pub trigger: Trigger,

@@ -1,6 +1,6 @@
 //! A run's settings, warnings and outcome as labelled paragraphs.
 
-pub(crate) mod topics;
+pub mod topics;
 
 use crate::model::Contract;
 use crate::sim::{KeyReuse, key_reuse_under};

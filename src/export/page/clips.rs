@@ -1,8 +1,7 @@
 //! The animation of each page of a lesson. Pages that differ only in their words share one [clip](crate::export::film).
 
-use retryscope_core::internal::lesson::hides_picture;
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::Staging;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::explain::code::CodeView;
 use retryscope_screen::lesson::state::PageKind;
@@ -38,7 +37,7 @@ impl Clips {
         app.hide_code();
         let runs = app.visible_runs();
         let schedule = app.lesson_state().page_schedule(&runs);
-        let has_picture = !hides_picture(app.lesson_state().staging());
+        let has_picture = !app.lesson_state().staging().hides_picture();
         let mut frames = if has_picture { frames_before_page(&runs, schedule.range()) } else { Vec::new() };
         frames.extend(page_frames(&runs, &schedule));
 

@@ -5,9 +5,8 @@
 //!
 //! Code can have *steps*, which each explain one line, and *decisions*, which each say what follows a kind of response.
 
-use retryscope_core::internal::lesson::{
-    Bar, NextStep, RecipeDecision, Step, bars, code_steps, list_item, recipe_decisions,
-};
+use retryscope_core::lesson::Code;
+use retryscope_core::lesson::staging::{Bar, NextStep, RecipeDecision, Step, list_item};
 use retryscope_core::lesson::{Roles, Slide};
 use retryscope_core::model::Text;
 use retryscope_screen::app::App;
@@ -22,7 +21,7 @@ use crate::export::markup::{Element, element};
 pub(super) fn of_page(app: &App) -> Option<Element> {
     let lesson = app.lesson_state();
     match app.slide() {
-        Some(Slide::Text { title, link }) => match bars(lesson.staging()) {
+        Some(Slide::Text { title, link }) => match lesson.staging().bars.as_slice() {
             [] => Some(text_slide(title.as_deref(), lesson.narration(), link.as_deref())),
             chart_bars => Some(chart(title.as_deref(), chart_bars, lesson.narration(), link.as_deref())),
         },
@@ -36,9 +35,9 @@ pub(super) fn of_page(app: &App) -> Option<Element> {
 /// page, the code is collapsed below the table.
 fn code_figure(app: &App) -> Option<Element> {
     let staging = app.lesson_state().staging();
-    let code_steps = staging.code.as_ref().map(code_steps).unwrap_or_default();
+    let code_steps = staging.code.as_ref().map(Code::steps).unwrap_or_default();
     let listing = discussed_code(app).map(|code| listing(&code, code_steps));
-    match recipe_decisions(staging) {
+    match staging.recipe_decisions() {
         [] => listing,
         listed => Some(recipe(code_steps, listed, listing)),
     }

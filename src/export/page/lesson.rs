@@ -13,10 +13,9 @@
 //! - `data-clip` selects the page's animation, unless it is a [slide](super). A summary uses `data-summary` instead.
 //! - A *cue* is a sentence that replaces the text while the animation plays, or waits for the speaker at a *stop*.
 
-use retryscope_core::internal::lesson::{bars, headline_while_playing, stop_of};
-use retryscope_core::internal::recipe;
 use retryscope_core::lesson::{Choice, Lesson, ResolvedQuestion, Slide};
 use retryscope_core::model::Text;
+use retryscope_core::recipe;
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::frame::input::Medium;
 use retryscope_screen::lesson::state::{LessonState, PageKind};
@@ -126,7 +125,7 @@ pub(super) fn section_classes(app: &App) -> &'static str {
         (PageKind::Question, _) => "question",
         (PageKind::Answer, _) => "answer",
         // A text slide looks like a title, unless it has a bar chart.
-        (_, Some(Slide::Text { .. })) if bars(state.staging()).is_empty() => "title",
+        (_, Some(Slide::Text { .. })) if state.staging().bars.is_empty() => "title",
         // A first page can show a chat in place of the explanation of its run.
         _ if state.is_title_page() && state.staging().chat.is_some() => "plain opening",
         _ => "plain",
@@ -185,7 +184,7 @@ pub(super) fn summary_facts(app: &App) -> impl Iterator<Item = Element> {
 
 /// The cue that appears when the page's animation starts.
 pub(super) fn opening_cue(app: &App) -> Option<&str> {
-    match headline_while_playing(app.lesson_state().staging()) {
+    match app.lesson_state().staging().headline_while_playing.as_ref() {
         Some(sentence) => Some(sentence.as_str()),
         None if is_summary(app) => Some("All runs play on one clock."),
         None => None,
@@ -198,7 +197,7 @@ fn cues(app: &App) -> Option<Element> {
     if let Some(sentence) = opening_cue(app) {
         parts.push(element("p").class("cue setup").prose(sentence));
     }
-    if let Some(stop) = stop_of(app.lesson_state().staging()) {
+    if let Some(stop) = app.lesson_state().staging().stop.as_ref() {
         parts.push(element("p").class("cue stop").prose(&stop.headline));
         // The script fills this in with the captions that follow.
         parts.push(element("p").class("cue after-stop"));

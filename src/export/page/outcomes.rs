@@ -6,10 +6,9 @@
 //!            reported: completed    reported: completed
 //! ```
 
-use retryscope_core::internal::caveat;
-use retryscope_core::internal::fault::summary_descriptions;
-use retryscope_core::internal::names;
-use retryscope_core::trace::{OutcomeKind, Report};
+use retryscope_core::judgement::caveat;
+use retryscope_core::model::fault::presets::summary_descriptions;
+use retryscope_core::trace::{OutcomeKind, Report, names};
 use retryscope_screen::runs::grid::{Cell, Grid};
 
 use crate::export::film::CellProgress;
@@ -112,7 +111,7 @@ fn with_outcome(content: Element, grid: &Grid, cell: Cell) -> Element {
 mod tests {
     use retryscope_core::model::Scenario;
 
-    use retryscope_core::internal::spec::RunSpec;
+    use retryscope_core::model::spec::RunSpec;
 
     use super::*;
 

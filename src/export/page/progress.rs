@@ -2,8 +2,7 @@
 //!
 //! Each *step* of the animation holds the text of the cells at one time, and a caption with the totals.
 
-use retryscope_core::internal::names;
-use retryscope_core::trace::{Report, Snapshot, Trace};
+use retryscope_core::trace::{Report, Snapshot, Trace, names};
 use retryscope_screen::app::App;
 use retryscope_screen::runs::grid::Cell;
 use retryscope_screen::stage::pending::requests_in_flight;

@@ -2,11 +2,10 @@
 //!
 //! Each run is a `<section>`. Its animation is a [clip](crate::export::film).
 
-use retryscope_core::internal::names;
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::report;
-use retryscope_core::trace::{OutcomeKind, Trace};
+use retryscope_core::trace::{OutcomeKind, Trace, names};
 use retryscope_screen::app::App;
 use retryscope_screen::frame::input::Medium;
 use retryscope_screen::lesson::state::LessonState;

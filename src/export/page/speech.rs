@@ -7,11 +7,11 @@
 //! Model: description: "March invoice", then description: "Invoice for March"
 //! ```
 
-use retryscope_core::internal::steps::{self as harness_steps, StepKind};
 use retryscope_core::lesson::{Chat, Pane};
 use retryscope_core::model::Text;
 use retryscope_core::model::text::fit;
-use retryscope_core::trace::Snapshot;
+use retryscope_core::trace::steps::StepKind;
+use retryscope_core::trace::{Snapshot, steps as harness_steps};
 use retryscope_screen::app::App;
 
 use crate::export::markup::{Element, element};

@@ -6,7 +6,6 @@
 //! A still holds only what the projector has shown by that moment, so nobody can read ahead. It also leaves out the
 //! question and the options of a vote, which the phone shows as a ballot.
 
-use retryscope_core::internal::lesson::{hides_picture, stop_of};
 use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::{LessonState, PageKind};
 use retryscope_screen::lesson::workshop::{PageMoment, StillId};
@@ -48,7 +47,7 @@ fn moments(app: &App) -> Vec<PageMoment> {
     if app.slide().is_none() {
         moments.push(PageMoment::Start);
     }
-    if stop_of(app.lesson_state().staging()).is_some() {
+    if app.lesson_state().staging().stop.is_some() {
         moments.push(PageMoment::Stop);
     }
     moments.push(PageMoment::End);
@@ -61,7 +60,7 @@ fn moments(app: &App) -> Vec<PageMoment> {
 /// The phone reuses the HTML export's [format](crate::export::film), so the result is a film with one clip of one
 /// picture.
 fn seek_and_capture_stage(app: &mut App, moment: PageMoment) -> Option<Film> {
-    if app.slide().is_some() || lesson::is_summary(app) || hides_picture(app.lesson_state().staging()) {
+    if app.slide().is_some() || lesson::is_summary(app) || app.lesson_state().staging().hides_picture() {
         return None;
     }
     app.hide_code();
@@ -125,7 +124,7 @@ fn unfinished_section(app: &App, moment: PageMoment) -> Element {
 fn projected_sentence(app: &App, moment: PageMoment) -> Option<&str> {
     let state = app.lesson_state();
     if moment == PageMoment::Stop
-        && let Some(stop) = stop_of(state.staging())
+        && let Some(stop) = state.staging().stop.as_ref()
     {
         return Some(stop.headline.as_str());
     }

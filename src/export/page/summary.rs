@@ -3,8 +3,8 @@
 //! A *summary* is the table of every strategy under every fault. Each cell links to an HTML `<section>` that plays its
 //! run. To *record* a run is to draw its animation into the [film](crate::export::film).
 
-use retryscope_core::internal::names;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::spec::RunSpec;
+use retryscope_core::trace::names;
 use retryscope_screen::app::App;
 use retryscope_screen::runs::grid::{Cell, Grid};
 

@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use retryscope_core::internal::joiner::escape_joiners;
+use retryscope_core::model::joiner::escape_joiners;
 use retryscope_core::model::key::fingerprint;
 use retryscope_screen::lesson::state::{LessonEdit, LessonState, QuestionBeats, QuestionIdentity};
 use serde::{Deserialize, Serialize};

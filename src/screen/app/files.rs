@@ -2,7 +2,7 @@
 //! the files.
 
 use retryscope_core::advise::Advice;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::spec::RunSpec;
 
 use super::App;
 use super::place::{PlaceOrigin, ScreenState};

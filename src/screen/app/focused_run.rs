@@ -3,11 +3,11 @@
 //! A new screen usually starts on the *focused* run, the run that the user is looking at. For example, "Why" explains
 //! the run under the cursor if it is opened from the summary.
 
-use retryscope_core::internal::challenge::Game;
-use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::internal::what_if::RunChange;
+use retryscope_core::challenge::game::Game;
 use retryscope_core::model::Time;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::trace::Trace;
+use retryscope_core::what_if::RunChange;
 
 use super::place::{Place, PlaceOrigin, ScreenState};
 use super::{App, Screen};

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Time;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::sim::TooManyEvents;
 use retryscope_core::trace::Trace;
 

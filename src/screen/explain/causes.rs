@@ -19,9 +19,9 @@ mod retry;
 mod wait;
 
 use retry::Repeat;
-use retryscope_core::internal::steps::HarnessStep;
 use retryscope_core::model::text::capital;
 use retryscope_core::model::{AgentId, SimDuration, Time};
+use retryscope_core::trace::steps::HarnessStep;
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{ChargeId, Event, EventKind, Message, MessageId, Payload, Snapshot, Trace};
 

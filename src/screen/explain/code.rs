@@ -13,19 +13,18 @@ mod flaw;
 mod harness;
 mod service;
 
-use retryscope_core::internal::challenge::{Game, Trick};
-use retryscope_core::internal::names;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::challenge::game::Game;
+use retryscope_core::challenge::trick::Trick;
 use retryscope_core::lesson::Listing;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Contract, Time};
-use retryscope_core::trace::{Snapshot, Trace};
+use retryscope_core::trace::{Snapshot, Trace, names};
 
 use flaw::Flaw;
 use harness::HarnessLineId;
 
 /// A listing at one instant of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CodeView {
     pub title: String,
     /// Such as `changes from naive retry`. It is empty unless generated code differs from its previous version.
@@ -34,7 +33,6 @@ pub struct CodeView {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CodeLine {
     pub text: String,
     pub change: Change,
@@ -50,7 +48,6 @@ pub struct CodeLine {
 
 /// How a line compares with the previous version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Change {
     Same,
     Added,

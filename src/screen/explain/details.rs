@@ -3,12 +3,12 @@
 //! The text is a list of paragraphs. Each has a topic, which the screen shows as its heading, as in
 //! `Timeout  The agent waits 30 s for each response.`
 
-use retryscope_core::internal::caveat;
-use retryscope_core::internal::details::{Topic, by_topic};
+use retryscope_core::judgement::caveat;
 use retryscope_core::model::strategy::KeySource;
 use retryscope_core::model::text::truncated_name;
 use retryscope_core::model::{AgentId, Strategy, Time};
 use retryscope_core::sim::details::sources;
+use retryscope_core::sim::details::topics::{Topic, by_topic};
 use retryscope_core::trace::{Key, Payload, Trace};
 
 use super::causes::clause_to_sentence;

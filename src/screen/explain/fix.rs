@@ -9,10 +9,10 @@
 //! The service must honour the key.
 //! ```
 
-use retryscope_core::internal::recipe;
-use retryscope_core::internal::recipe::fix::{self, RunFix, StepRole};
-use retryscope_core::internal::spec::{PinOptions, RunSpec};
+use retryscope_core::model::spec::{PinOptions, RunSpec};
 use retryscope_core::model::{Contract, Scenario, Strategy, Text};
+use retryscope_core::recipe;
+use retryscope_core::recipe::fix::{self, RunFix, StepRole};
 use retryscope_core::trace::OutcomeKind;
 use retryscope_core::trace::world::Charge;
 

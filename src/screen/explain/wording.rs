@@ -1,8 +1,11 @@
 //! Plain terms for outcomes, settings and fault plans, shared by the screens around the lesson.
 
-use retryscope_core::internal::circumstance::Circumstance;
-use retryscope_core::internal::steps::{self, StepKind};
-use retryscope_core::internal::{caveat, fault, names, outcome};
+use retryscope_core::judgement::caveat;
+use retryscope_core::model::circumstance::Circumstance;
+use retryscope_core::model::fault::describe::in_prose;
+use retryscope_core::model::kind::words::outcome_words;
+use retryscope_core::trace::names;
+use retryscope_core::trace::steps::{self, StepKind};
 
 use retryscope_core::model::key::fingerprint;
 use retryscope_core::model::strategy::{KeySource, Verify};
@@ -14,7 +17,7 @@ use crate::runs::grid::Grid;
 
 /// What happened to the task, and what the agent reported.
 pub(crate) const fn outcome_text(kind: OutcomeKind) -> &'static str {
-    outcome::outcome_words(kind).short_meaning
+    outcome_words(kind).short_meaning
 }
 
 /// The outcome of a whole run, or the long label of a reason to doubt it, such as `a request still in flight`.
@@ -61,7 +64,7 @@ pub(crate) fn is_named(fault: &Fault) -> bool {
 
 /// A fault plan as a clause, such as `on call 1, the response is lost`.
 pub(crate) fn faults_clause(plan: &FaultPlan) -> String {
-    fault::in_prose(plan)
+    in_prose(plan)
 }
 
 /// Each strategy's title and short name, for the run screen's selector. If an earlier strategy has either name, both

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::{Pane, Staging};
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{SimDuration, Time};
 use retryscope_core::trace::Trace;
 

@@ -1,9 +1,8 @@
 //! The words of the title bar.
 
-use retryscope_core::internal::names;
 use retryscope_core::model::Contract;
 use retryscope_core::model::by_name::Preset as _;
-use retryscope_core::trace::Trace;
+use retryscope_core::trace::{Trace, names};
 
 use super::input::{PlaybackStatus, ViewInput};
 use crate::explain::wording;

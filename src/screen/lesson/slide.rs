@@ -17,7 +17,8 @@ pub mod text;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::lesson::{Bar, bars, code_steps, recipe_decisions};
+use retryscope_core::lesson::Code;
+use retryscope_core::lesson::staging::Bar;
 use retryscope_core::lesson::{Roles, Slide};
 use retryscope_core::trace::Snapshot;
 
@@ -55,7 +56,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, sli
 
     match slide {
         Slide::Text { title, link } => {
-            let bars = bars(input.lesson.staging());
+            let bars = &input.lesson.staging().bars;
             // The headline and its padding may take a ninth of the height, or a seventh above a chart. If they need
             // more, `fit_to_height` drops the padding. It never drops the headline itself.
             let headline_rows = if bars.is_empty() { body.height / 9 } else { body.height / 7 };
@@ -87,7 +88,7 @@ fn title_bar_status(input: &PageInput<'_>, slide: &Slide, columns: u16) -> Strin
     if input.is_autoplay {
         return titles::playback_label(input.view);
     }
-    let bars = bars(input.lesson.staging());
+    let bars = &input.lesson.staging().bars;
     if !bars.is_empty() {
         return bars.iter().map(Bar::value_text).collect::<Vec<_>>().join(", ");
     }
@@ -102,9 +103,9 @@ fn draw_code(frame: &mut Frame<'_>, body: Rect, input: &PageInput<'_>) {
     // A slide does not draw its run, but its code may be generated from that run.
     let trace = input.view.trace();
     let Some(code) = input.lesson.page_code(trace, &Snapshot::at(trace, input.view.clock.at)) else { return };
-    let recipe_steps = input.lesson.staging().code.as_ref().map(code_steps).unwrap_or_default();
+    let recipe_steps = input.lesson.staging().code.as_ref().map(Code::steps).unwrap_or_default();
     if input.lesson.is_on_recipe() && !input.shows_code {
-        return recipe::draw(frame, body, input, recipe_steps, recipe_decisions(input.lesson.staging()));
+        return recipe::draw(frame, body, input, recipe_steps, input.lesson.staging().recipe_decisions());
     }
 
     let listing = Listing::new(input.view.appearance, &code, recipe_steps, body.width);

@@ -12,7 +12,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use retryscope_core::internal::lesson::{bars, code_steps};
 use retryscope_core::lesson::{Choice, Code, Slide as SlideKind};
 use round_numbers::both_round_numbers;
 pub(crate) use round_numbers::correct_answers;
@@ -65,7 +64,6 @@ pub struct Question {
 
 /// A question whose answer is on the main screen.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Reveal {
     /// The [`Question::number`] of the first and the second round.
     pub rounds: [u32; 2],
@@ -79,7 +77,6 @@ pub struct Reveal {
 
 /// A text or code page that is on the main screen, so that people can read it and follow its link.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Slide {
     pub title: Option<String>,
     pub text: Vec<String>,
@@ -96,7 +93,7 @@ impl Slide {
         let sentences = lesson.narration().iter().map(ToString::to_string);
         match (staging.slide.as_ref()?, &staging.code) {
             (SlideKind::Text { title, link }, _) => {
-                let chart_rows = bars(staging).iter().map(|bar| format!("{}: {}", bar.label, bar.value_text()));
+                let chart_rows = staging.bars.iter().map(|bar| format!("{}: {}", bar.label, bar.value_text()));
                 Some(Self {
                     title: title.as_ref().map(ToString::to_string),
                     text: chart_rows.chain(sentences).collect(),
@@ -105,8 +102,7 @@ impl Slide {
                 })
             }
             (SlideKind::Code, Some(code @ Code::Own(listing))) => {
-                let numbered_steps =
-                    code_steps(code).iter().zip(1..).map(|(step, n)| format!("{n}. {}", step.sentence()));
+                let numbered_steps = code.steps().iter().zip(1..).map(|(step, n)| format!("{n}. {}", step.sentence()));
                 Some(Self {
                     title: listing.title.as_ref().map(ToString::to_string),
                     text: sentences.chain(numbered_steps).collect(),

@@ -19,13 +19,12 @@ mod user_specs;
 
 use std::sync::{Arc, OnceLock};
 
-use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::names;
-use retryscope_core::internal::recipe::fix::{self, RunFix};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::circumstance::CircumstanceKind;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Fault, Scenario, SimDuration, Strategy, Time};
+use retryscope_core::recipe::fix::{self, RunFix};
 use retryscope_core::sim::Simulator;
-use retryscope_core::trace::{OutcomeKind, Report, Tally, Trace};
+use retryscope_core::trace::{OutcomeKind, Report, Tally, Trace, names};
 
 use super::clock;
 use circumstances::GridCircumstances;

@@ -2,8 +2,8 @@
 //!
 //! Open screens are stacked in *layers*, such as the help over a run.
 
-use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::internal::what_if::RunChange;
+use retryscope_core::model::spec::RunSpec;
+use retryscope_core::what_if::RunChange;
 
 use crate::frame::input::StatusMessage;
 use crate::keys::Action;

@@ -10,10 +10,10 @@
 
 mod moment;
 
-use retryscope_core::internal::DisplayedArgument;
-use retryscope_core::internal::names::status_word;
+use retryscope_core::model::effect::argument::DisplayedArgument;
 use retryscope_core::model::text::capital;
 use retryscope_core::model::{AgentId, Time};
+use retryscope_core::trace::names::status_word;
 use retryscope_core::trace::world::Gap;
 use retryscope_core::trace::{Belief, Key, Payload, Snapshot};
 

@@ -3,12 +3,11 @@
 //! The circumstances apply to every run of the [grid](crate::runs::grid).
 
 use ratatui::text::Line;
-use retryscope_core::internal::circumstance::Circumstance;
-use retryscope_core::internal::names;
-use retryscope_core::internal::steps::{self, StepKind};
-use retryscope_core::internal::what_if::{has_error_after_first_effect, has_restart};
+use retryscope_core::model::circumstance::Circumstance;
 use retryscope_core::model::text::width;
-use retryscope_core::trace::Trace;
+use retryscope_core::trace::steps::{self, StepKind};
+use retryscope_core::trace::{Trace, names};
+use retryscope_core::what_if::{has_error_after_first_effect, has_restart};
 
 use crate::explain::wording;
 use crate::frame::input::ViewInput;

@@ -3,7 +3,7 @@
 //! For example: "The job is one charge: acme $49.00. The first response will be lost. After a timeout, the agent sends
 //! the request again."
 
-use retryscope_core::internal::DisplayedArgument;
+use retryscope_core::model::effect::argument::DisplayedArgument;
 use retryscope_core::model::fault::{CallFault, MessageDelivery, RequestDelivery, ServiceOutcome};
 use retryscope_core::model::strategy::{KeySource, Reaction, Verify};
 use retryscope_core::model::text::capital;

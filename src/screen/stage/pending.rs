@@ -6,8 +6,8 @@
 //! The answer uses only the events up to the time on screen. A request is pending even if the service will recognise
 //! its key, because calling the count final would tell the audience that the request is harmless.
 
-use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::model::AgentId;
+use retryscope_core::trace::steps::{self, StepKind};
 use retryscope_core::trace::world::Activity;
 use retryscope_core::trace::{Belief, EventKind, MessageId, Payload, Snapshot, Trace};
 

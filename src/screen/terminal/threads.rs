@@ -2,8 +2,8 @@
 
 use std::thread;
 
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::sim::TooManyEvents;
 use retryscope_core::trace::Trace;
 

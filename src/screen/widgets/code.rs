@@ -15,7 +15,7 @@ mod syntax;
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::text::Line;
-use retryscope_core::internal::lesson::fold_statement;
+use retryscope_core::lesson::folding::fold_statement;
 use retryscope_core::model::number::counted;
 use retryscope_core::model::text::width;
 

@@ -16,7 +16,7 @@
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::text::Line;
-use retryscope_core::internal::lesson::Step;
+use retryscope_core::lesson::staging::Step;
 
 use super::code;
 use super::geometry::split_at_column;

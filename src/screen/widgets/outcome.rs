@@ -6,8 +6,8 @@
 use std::fmt::Display;
 
 use ratatui::style::{Modifier, Style};
-use retryscope_core::internal::caveat::Caveat;
-use retryscope_core::internal::judgement::Judgement;
+use retryscope_core::judgement::Judgement;
+use retryscope_core::judgement::caveat::Caveat;
 use retryscope_core::trace::{OutcomeKind, Report, Trace};
 
 use super::lines::LineBuilder;
@@ -23,7 +23,7 @@ pub(crate) struct OutcomeStyle {
     pub(crate) glyph: Glyph,
 }
 
-/// Replaces the outcome's style if a run has a [caveat](retryscope_core::internal::caveat): its count could mislead, as
+/// Replaces the outcome's style if a run has a [caveat](retryscope_core::judgement::caveat): its count could mislead, as
 /// with a single charge of the wrong amount.
 pub(crate) const WITH_CAVEAT: OutcomeStyle = OutcomeStyle { role: StyleRole::Unknown, glyph: Glyph::Unsure };
 

@@ -1,8 +1,8 @@
 //! Classifies header, field and attribute names. Letter case, punctuation and an `X-` prefix are ignored.
 
-pub(super) use retryscope_core::internal::argument_names::is_card_token;
-pub use retryscope_core::internal::argument_names::is_volatile;
-use retryscope_core::internal::argument_names::{is_normalized_name_volatile, normalized};
+pub(super) use retryscope_core::model::wording::names::is_card_token;
+pub use retryscope_core::model::wording::names::is_volatile;
+use retryscope_core::model::wording::names::{is_normalized_name_volatile, normalized};
 
 /// Whether a name holds an idempotency key, in the IETF draft's spelling or a vendor's.
 pub fn is_key(name: &str) -> bool {

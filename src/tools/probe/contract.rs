@@ -10,11 +10,11 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use retryscope_core::internal::recipe::mark_retention_as_guessed;
 use retryscope_core::model::contract::{
     InProgress, KeyRecording, Keys, Mismatch, Repeat, Retention, Source, StoredOutcomes, UnfinishedKey,
 };
 use retryscope_core::model::{Contract, Scenario, SimDuration, Text};
+use retryscope_core::recipe::vendor::mark_retention_as_guessed;
 
 use super::judge::{Defect, Finding, Status};
 use super::trial::Trial;

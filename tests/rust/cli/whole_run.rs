@@ -3,12 +3,12 @@
 //! The truth comes from the ledger of the same file with the longest horizon.
 
 use regex_lite::Regex;
-use retryscope::advise::Advice;
 use retryscope::model::SimDuration;
+use retryscope::model::spec::RunSpec;
+use retryscope::search::fix::NEVER;
 use retryscope::trace::{OutcomeKind, Trace, Verdict};
-use retryscope_core::internal::caveat;
-use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::search::fix::NEVER;
+use retryscope_core::advise::Advice;
+use retryscope_core::judgement::caveat;
 use serde_json::{Value, json};
 
 use super::{file, parsed, run};

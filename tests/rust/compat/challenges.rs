@@ -6,8 +6,8 @@ mod screen;
 use std::collections::BTreeSet;
 use std::fs;
 
-use retryscope::challenge::{Challenge, Grade, Kind};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope::model::spec::RunSpec;
+use retryscope_core::challenge::{Challenge, Grade, Kind};
 use serde_json::{Value, json};
 
 use crate::compat::{self, FIRST_WITH_RULES, fixtures};

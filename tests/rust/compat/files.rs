@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use retryscope::challenge::Challenge;
-use retryscope::lesson;
+use retryscope_core::challenge::Challenge;
+use retryscope_core::lesson;
 use serde_json::Value;
 
 use crate::compat::{FIRST_WITH_LAB, fixtures, program, read, stdout_of};

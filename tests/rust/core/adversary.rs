@@ -7,10 +7,10 @@ use proptest::prelude::*;
 use proptest::sample::{Index, select};
 use proptest::strategy::ValueTree as _;
 use proptest::test_runner::TestRunner;
-use retryscope::advise::Advice;
+use retryscope::model::spec::RunSpec;
 use retryscope::search::fix::NEVER;
 use retryscope::trace::{Report, Trace};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::advise::Advice;
 use serde_json::{Value, json};
 
 use crate::support::effort;

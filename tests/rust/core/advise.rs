@@ -3,19 +3,20 @@
 use std::sync::LazyLock;
 
 use rayon::prelude::*;
-use retryscope::advise::{self, Advice, Question, Remedy, default_scenario};
 use retryscope::model::by_name::Preset;
+use retryscope::model::circumstance::CircumstanceKind;
 use retryscope::model::contract::{InProgress, Retention};
+use retryscope::model::spec::RunSpec;
 use retryscope::model::strategy::{Attempts, KeySource, OnExhausted, Reaction, SuccessCache, Verify};
 use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy, gallery};
 use retryscope::search::fix::{NEVER, is_unsafe};
 use retryscope::search::{Bounds, Forbid};
 use retryscope::sim::simulate;
 use retryscope::trace::{OutcomeKind, Payload};
-use retryscope_core::internal::advise::all_questions;
-use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::report::{ReportLength, advice_report};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::advise::questionnaire::all_questions;
+use retryscope_core::advise::{self, Advice, Question, Remedy, default_scenario};
+use retryscope_core::report::advise as advice_report;
+use retryscope_core::report::outline::ReportLength;
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::keys::{Action, Direction};
 use retryscope_screen::lesson::state::LessonState;

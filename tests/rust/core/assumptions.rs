@@ -2,12 +2,12 @@
 
 mod adversary;
 
-use retryscope::advise::Advice;
 use retryscope::model::by_name::Preset as _;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Contract, Strategy};
+use retryscope::search::assumption::{self, AssumptionKind};
 use retryscope::search::fix::NEVER;
-use retryscope_core::internal::assumption::{self, AssumptionKind};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::advise::Advice;
 use serde_json::{Value, json};
 use strum::VariantArray as _;
 

@@ -5,13 +5,14 @@ use proptest::sample::select;
 use proptest::strategy::ValueTree as _;
 use proptest::test_runner::TestRunner;
 use retryscope::model::Text;
-use retryscope::report::check::CheckResult;
-use retryscope::search::{Bounds, Forbid};
+use retryscope::model::spec::RunSpec;
+use retryscope::search::safety::assumed::Assumptions;
+use retryscope::search::{Bounds, Forbid, assumption};
 use retryscope::trace::{OutcomeKind, Payload, Trace};
-use retryscope_core::internal::assumption::{self, Assumptions};
-use retryscope_core::internal::recipe::fix::Changes;
-use retryscope_core::internal::report::{ReportLength, check_advice};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::recipe::fix::Changes;
+use retryscope_core::report;
+use retryscope_core::report::check::CheckResult;
+use retryscope_core::report::outline::ReportLength;
 use serde_json::{Value, json};
 
 use crate::support::{effort, run_on_file};
@@ -143,7 +144,7 @@ fn an_example_of_any_length_keeps_the_harm() {
         }
         let checked = [CheckResult::of(Text::new("file"), run, true)];
         for other_lines in [0, 10, 30] {
-            let Some(text) = check_advice(&checked, ReportLength::Short { other_lines }) else { continue };
+            let Some(text) = report::check::advice(&checked, ReportLength::Short { other_lines }) else { continue };
             assert!(text.contains(harm), "{file}\n{text}");
         }
     }

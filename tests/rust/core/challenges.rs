@@ -3,13 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use retryscope::challenge::{Challenge, Grade, Kind};
+use retryscope::model::spec::{PinOptions, RunSpec};
 use retryscope::model::strategy::{Attempts, KeySource, OnExhausted, Reaction, Verify};
 use retryscope::model::{Scenario, SimDuration, Task};
 use retryscope::sim::alternatives::alternatives;
 use retryscope::trace::Trace;
-use retryscope_core::internal::challenge::Goal;
-use retryscope_core::internal::spec::{PinOptions, RunSpec};
+use retryscope_core::challenge::rules::Goal;
+use retryscope_core::challenge::{Challenge, Grade, Kind};
 use serde_json::{Value, json};
 
 use crate::support::text::assert_contains;

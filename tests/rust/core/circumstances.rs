@@ -2,11 +2,11 @@
 //! setting overrides it.
 
 use proptest::prelude::*;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::strategy::KeySource;
 use retryscope::model::{Scenario, SimDuration, Strategy};
-use retryscope::trace::{EventKind, Report, Trace};
-use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::internal::{judgement, steps};
+use retryscope::trace::{EventKind, Report, Trace, steps};
+use retryscope_core::judgement;
 use serde_json::{Value, json};
 
 use crate::support::generators::times;

@@ -3,10 +3,10 @@
 use retryscope::export::mermaid;
 use retryscope::model::task::Args;
 use retryscope::model::{Contract, Effect, Scenario, Text, key};
-use retryscope::report;
 use retryscope::sim::{key_reuse_under, simulate};
 use retryscope::trace::Trace;
 use retryscope::trace::story::sentence;
+use retryscope_core::report;
 use serde_json::{Value, json};
 
 const EMAIL: &str = include_str!("../../../assets/scenario-email.json");

@@ -2,14 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use retryscope::challenge::{Challenge, Kind};
 use retryscope::model::by_name::Preset as _;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Contract, Strategy, Task, Time};
 use retryscope::trace::{EventKind, Payload};
-use retryscope_core::internal::challenge::{
-    DeadlineKind, Game, GameSearchResult, Move, SearchMonitor, StopReason, Trick,
-};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::challenge::game::deadlines::DeadlineKind;
+use retryscope_core::challenge::game::search::GameSearchResult;
+use retryscope_core::challenge::game::{Game, Move, StopReason};
+use retryscope_core::challenge::monitor::SearchMonitor;
+use retryscope_core::challenge::trick::Trick;
+use retryscope_core::challenge::{Challenge, Kind};
 use serde_json::{Value, json};
 
 use crate::support::folders;

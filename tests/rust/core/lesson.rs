@@ -6,21 +6,20 @@ mod authoring;
 use std::collections::BTreeSet;
 
 use regex_lite::Regex;
-use retryscope::lesson::{
-    Lesson, MarkedRun, ResolvedBeat, Slide, Staging, View, full_text, paragraph, quizzes, warnings,
-};
 use retryscope::model::key::intent_key;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Fault, Scenario, Strategy, Task, Text, Time};
 use retryscope::search::study::study;
 use retryscope::sim::simulate;
 use retryscope::trace::story::sentence;
 use retryscope::trace::{Belief, Report, Snapshot, Tally, Trace, Verdict};
-use retryscope_core::internal::lesson::{Bar, bars};
-use retryscope_core::internal::lesson::{
-    answer_note, code_steps, has_progress_bar, headline_while_playing, ineffective_marks, stop_of,
+use retryscope_core::lesson::Code;
+use retryscope_core::lesson::check::ineffective_marks;
+use retryscope_core::lesson::staging::Bar;
+use retryscope_core::lesson::{
+    Lesson, MarkedRun, ResolvedBeat, Slide, Staging, View, full_text, paragraph, quizzes, warnings,
 };
-use retryscope_core::internal::recipe;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::recipe;
 use serde_json::json;
 
 use crate::support::main_lesson;
@@ -68,8 +67,7 @@ fn the_lesson_names_each_strategy_and_fault_before_its_summary() {
         let main = beats.iter().take_while(|beat| beat.chapter < talk.main_chapters).count();
         assert_eq!(beats[main - 1].screen, View::Summary);
         let text = beat_texts(&talk)[..main - 1].join(" ");
-        let strategies =
-            Strategy::presets().map(|strategy| retryscope_core::internal::names::strategy_title(&strategy));
+        let strategies = Strategy::presets().map(|strategy| retryscope_core::trace::names::strategy_title(&strategy));
         let faults = Fault::presets().into_iter().skip(1).map(|fault| fault.name.to_string());
         for term in strategies.into_iter().chain(faults).chain(["idempotency key".to_owned()]) {
             assert!(text.contains(&term), "{term}");
@@ -96,9 +94,9 @@ fn each_page_that_plays_has_a_setup_that_names_no_result() {
     for staging in
         Lesson::built_in().beats.iter().map(|beat| &beat.staging).filter(|staging| staging.page.slide.is_none())
     {
-        let sentence = headline_while_playing(&staging.page).unwrap_or_else(|| panic!("{staging:?}"));
+        let sentence = staging.page.headline_while_playing.as_ref().unwrap_or_else(|| panic!("{staging:?}"));
         assert!(!result.is_match(sentence), "{sentence}");
-        assert!(stop_of(&staging.page).is_none_or(|stop| !result.is_match(&stop.headline)), "{staging:?}");
+        assert!(staging.page.stop.as_ref().is_none_or(|stop| !result.is_match(&stop.headline)), "{staging:?}");
     }
 }
 
@@ -106,9 +104,9 @@ fn each_page_that_plays_has_a_setup_that_names_no_result() {
 fn the_talk_has_ten_stops_and_no_run_shares_its_page_with_code_or_a_progress_bar() {
     let talk = Lesson::built_in();
     let pages: Vec<&Staging> = talk.beats.iter().flat_map(|beat| [&beat.staging.page, &beat.staging.answer]).collect();
-    assert_eq!(pages.iter().copied().filter_map(stop_of).count(), 10);
+    assert_eq!(pages.iter().copied().filter_map(|page| page.stop.as_ref()).count(), 10);
     for page in pages {
-        assert!(!has_progress_bar(page) && page.code.is_some() == (page.slide == Some(Slide::Code)), "{page:?}");
+        assert!(!page.has_progress_bar && page.code.is_some() == (page.slide == Some(Slide::Code)), "{page:?}");
     }
 }
 
@@ -124,7 +122,7 @@ fn the_shipped_lessons_have_no_style_warnings() {
         &full_text(&vm),
         quizzes()[0],
         quizzes()[1],
-        retryscope::lesson::starter(),
+        retryscope_core::lesson::starter(),
     ] {
         assert_eq!((warnings(text), ineffective_marks(text)), (vec![], vec![]));
     }
@@ -257,7 +255,7 @@ fn the_summary_marks_the_runs_with_the_pinned_key() {
 fn the_study_page_has_the_figures_of_its_source_and_the_guide_has_the_earlier_ones() {
     let talk = Lesson::built_in();
     let page = talk.beats.iter().find_map(|beat| match &beat.staging.page.slide {
-        Some(Slide::Text { link: Some(link), .. }) => Some((beat, bars(&beat.staging.page), link)),
+        Some(Slide::Text { link: Some(link), .. }) => Some((beat, beat.staging.page.bars.as_slice(), link)),
         _ => None,
     });
     let (beat, bars, link) = page.unwrap();
@@ -291,7 +289,7 @@ fn both_lengths_have_one_page_with_the_recipe() {
     for talk in [Lesson::built_in(), Lesson::built_in().short()] {
         let main = talk.beats.iter().filter(|beat| beat.chapter < talk.main_chapters);
         let codes = main.filter_map(|beat| beat.staging.page.code.as_ref());
-        let named_steps = codes.flat_map(code_steps).filter(|step| step.verb.is_some());
+        let named_steps = codes.flat_map(Code::steps).filter(|step| step.verb.is_some());
         let texts: Vec<String> = named_steps.map(|step| step.sentence().to_string()).collect();
         assert_eq!(texts[0], "Name the operation with an ID from your own data: invoice-7.");
         assert_eq!(texts[1..], recipe::STEPS[1..]);
@@ -427,7 +425,11 @@ fn the_key_is_pinned_only_after_the_hash_has_failed_and_never_fails_from_then_on
 fn every_answer_has_its_own_note_and_every_advanced_chapter_is_a_question() {
     let talk = Lesson::built_in();
     for beat in talk.beats.iter().filter(|beat| beat.question.is_some()) {
-        assert!(answer_note(&beat.staging).is_some_and(|note| Some(note) != beat.note.as_ref()), "{}", beat.title);
+        assert!(
+            beat.staging.answer_note.as_ref().is_some_and(|note| Some(note) != beat.note.as_ref()),
+            "{}",
+            beat.title
+        );
     }
     let questions = &talk.chapters[talk.main_chapters..];
     assert_eq!(&*questions[8].title, "What is an intent key?", "the key 9 opens it");

@@ -1,7 +1,7 @@
 //! Errors and style warnings in lesson files.
 
-use retryscope::lesson::{Finding, Lesson, Pane, warnings};
-use retryscope_core::internal::lesson::ineffective_marks;
+use retryscope_core::lesson::check::ineffective_marks;
+use retryscope_core::lesson::{Finding, Lesson, Pane, warnings};
 use serde_json::{Value, json};
 
 use crate::support;

@@ -9,15 +9,14 @@ use retryscope::model::scenario::Network;
 use retryscope::model::strategy::Verify;
 use retryscope::model::{AgentId, Contract, Fault, Scenario, SimDuration, Strategy, Text, Time, gallery};
 use retryscope::sim::alternatives::alternatives;
+use retryscope::sim::details::topics::by_topic;
 use retryscope::sim::live::{FaultSchedule, Found, Full, Live, Newest, Outgoing, Query, UpstreamOutcome};
 use retryscope::sim::simulate;
-use retryscope::trace::Belief;
 use retryscope::trace::story::sentence;
 use retryscope::trace::world::Gap;
 use retryscope::trace::{
-    ChargeId, EventKind, Key, MessageId, Observed, Payload, Refusal, Report, Response, Snapshot, Trace,
+    Belief, ChargeId, EventKind, Key, MessageId, Observed, Payload, Refusal, Report, Response, Snapshot, Trace,
 };
-use retryscope_core::internal::details::by_topic;
 use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::LessonState;
 use retryscope_screen::runs::live_feed::Feed;

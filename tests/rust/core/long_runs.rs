@@ -1,12 +1,12 @@
 //! The safety check of policies with very long runs. A skipped run prevents a pass, and hides no failure.
 
-use retryscope::advise::Advice;
-use retryscope::challenge::Challenge;
+use retryscope::model::spec::RunSpec;
 use retryscope::search::fix::NEVER;
 use retryscope::search::{Bounds, Forbid};
 use retryscope::trace::OutcomeKind;
-use retryscope_core::internal::report::advice_report;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::advise::Advice;
+use retryscope_core::challenge::Challenge;
+use retryscope_core::report::advise as advice_report;
 use serde_json::{Value, json};
 
 use crate::core::search::estimate;

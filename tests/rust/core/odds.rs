@@ -66,7 +66,7 @@ fn at_equal_weights_the_odds_are_the_counts_of_the_table() {
 #[test]
 #[ignore = "slow: it runs every plan for every preset"]
 fn the_table_in_the_docs_is_what_the_command_prints() {
-    let right = retryscope::report::table::markdown(&TABLE);
+    let right = retryscope_core::report::table::markdown(&TABLE);
     let file = support::repository("docs/reference/plans.md");
     let shown = std::fs::read_to_string(&file).unwrap();
     assert!(shown == right, "docs/reference/plans.md is stale: run .ci/regenerate odds::");

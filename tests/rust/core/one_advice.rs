@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
-use retryscope::advise::Advice;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Fault, SimDuration};
 use retryscope::search::fix::{NEVER, is_unsafe, is_wrong};
 use retryscope::trace::OutcomeKind;
-use retryscope_core::internal::recipe::fix::Changes;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::advise::Advice;
+use retryscope_core::recipe::fix::Changes;
 use retryscope_screen::screens::why::state::Why;
 use serde_json::{Value, json};
 

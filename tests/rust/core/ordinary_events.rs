@@ -2,9 +2,9 @@
 
 use retryscope::model::Contract;
 use retryscope::model::by_name::Preset as _;
+use retryscope::model::spec::RunSpec;
 use retryscope::search::{Bounds, Forbid};
 use retryscope::trace::OutcomeKind;
-use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
 use crate::support::{effort, run_on_file};

@@ -1,8 +1,8 @@
 //! The person who resolves a record after a report of unknown.
 
+use retryscope::model::spec::RunSpec;
+use retryscope::trace::steps::{self, StepKind};
 use retryscope::trace::{Report, Trace};
-use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::internal::steps::{self, StepKind};
 use serde_json::{Value, json};
 
 /// A harness that sends once to a service without keys. The person waits for `after`.

@@ -1,12 +1,11 @@
 //! The pinned key's record, the true hash, and the circumstances of `whatIf`.
 
 use retryscope::model::Scenario;
+use retryscope::model::circumstance::CircumstanceKind;
+use retryscope::model::spec::RunSpec;
 use retryscope::search::safety::Failure;
 use retryscope::search::{Bounds, Forbid};
-use retryscope::trace::{Report, Trace};
-use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::internal::steps;
+use retryscope::trace::{Report, Trace, steps};
 use serde_json::{Value, json};
 use strum::VariantNames as _;
 

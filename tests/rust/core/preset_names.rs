@@ -1,10 +1,10 @@
 //! `pinned-key` and `hashed-key` work wherever a strategy is named, and `pinned-intent-key` keeps its results.
 
-use retryscope::challenge::Challenge;
 use retryscope::model::by_name::Preset as _;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::strategy::KeySource;
 use retryscope::model::{Fault, Strategy};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::challenge::Challenge;
 use serde_json::{Value, json};
 
 use crate::support;

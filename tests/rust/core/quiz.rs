@@ -3,10 +3,10 @@
 use crossterm::event::KeyCode;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
-use retryscope::lesson::{self, Lesson, ResolvedBeat, ResolvedQuestion};
 use retryscope::model::text::width;
+use retryscope::trace::steps::{self, StepKind};
 use retryscope::trace::{EventKind, Payload, Report, Response, Trace};
-use retryscope_core::internal::steps::{self, StepKind};
+use retryscope_core::lesson::{self, Lesson, ResolvedBeat, ResolvedQuestion};
 use retryscope_screen::app::App;
 use retryscope_screen::keys::ControlFlow;
 use retryscope_screen::keys::{Action, Context};

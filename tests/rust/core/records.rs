@@ -5,10 +5,10 @@ use std::sync::LazyLock;
 use proptest::prelude::*;
 use retryscope::model::json::Errors;
 use retryscope::model::{Scenario, Text, Time, gallery};
-use retryscope::report::story;
 use retryscope::sim::simulate;
 use retryscope::trace::record::{LINES_MAX, Reader, Writer, to_text};
 use retryscope::trace::{Observed, Snapshot, Trace, Verdict};
+use retryscope_core::report::story;
 
 /// The records of [`runs`].
 static TEXTS: LazyLock<Vec<String>> = LazyLock::new(|| runs().iter().map(to_text).collect());

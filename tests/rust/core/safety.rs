@@ -3,16 +3,16 @@
 use std::io::Write;
 use std::process::Stdio;
 
-use retryscope::advise::Advice;
 use retryscope::model::by_name::Preset;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Contract, Scenario};
 use retryscope::search::fix::{NEVER, is_wrong};
+use retryscope::search::safety::assumed::crash_hint;
 use retryscope::search::safety::{Failure, Trigger};
 use retryscope::search::{Bounds, Exploration, Forbid};
 use retryscope::sim::simulate;
 use retryscope::trace::OutcomeKind;
-use retryscope_core::internal::assumption::crash_hint;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::advise::Advice;
 use retryscope_screen::app::App;
 use retryscope_screen::keys::Action;
 use retryscope_screen::lesson::state::LessonState;

@@ -5,8 +5,8 @@ use std::mem::discriminant;
 use std::sync::Mutex;
 
 use regex_lite::Regex;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Scenario, gallery};
-use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
 use crate::support::effort;

@@ -8,14 +8,15 @@ use retryscope::model::fault::{MessageDelivery, Outage, OutageResponse, RequestD
 use retryscope::model::strategy::{Attempts, Backoff};
 use retryscope::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, Time, json};
 use retryscope::search::bounds::OUTAGES;
+use retryscope::search::explore::size::highest_estimate;
 use retryscope::search::explore::{Counts, Exploration, Findings, every_plan};
+use retryscope::search::fix::every_plan::{SweepUntil, run_plans};
 use retryscope::search::fix::{NEVER, SweepResult};
 use retryscope::search::instants::{Sweep, TimeRange, same_shape};
 use retryscope::search::odds::USUAL_CUT;
 use retryscope::search::{Bounds, Chances, Delays, FaultKind, Forbid};
 use retryscope::sim::{Simulator, simulate};
 use retryscope::trace::{Event, EventKind, OutcomeKind, Tally};
-use retryscope_core::internal::search::{SweepUntil, highest_estimate, run_plans};
 
 use crate::support::effort;
 use crate::support::spec_of;
@@ -777,7 +778,7 @@ fn jitter_counterexample_is_found_for_every_seed() {
     for seed in [0, 2] {
         let scenario = Scenario { seed, ..scenario.clone() };
         let search = Exploration::new(&scenario, bounds.clone(), Forbid::USUAL.to_vec());
-        let told = retryscope::report::explore::text(None, &search);
+        let told = retryscope_core::report::explore::text(None, &search, ReportLength::Full);
         assert!(told.contains("4 backoff delays of any length"), "{told}");
         let smallest = search.finish().smallest.expect("a pause that outlives the key");
         assert_eq!(smallest.plan.describe(), "call 1: the response is lost; backoff 1 lasts 30 s");

@@ -1,10 +1,9 @@
 //! The safety check tries the events that a file's own choices are about, and every report names those choices.
 
+use retryscope::model::spec::RunSpec;
 use retryscope::search::safety::{ExtraRuns, Trigger};
-use retryscope::search::{Bounds, Forbid};
+use retryscope::search::{Bounds, Forbid, coverage};
 use retryscope::trace::OutcomeKind;
-use retryscope_core::internal::coverage;
-use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Value, json};
 
 use crate::support::run_on_file;

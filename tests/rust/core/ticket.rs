@@ -5,15 +5,16 @@ use std::collections::BTreeSet;
 use insta::assert_snapshot;
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
-use retryscope::advise::{Advice, Remedy, default_scenario};
 use retryscope::model::by_name::Preset as _;
 use retryscope::model::contract::{InProgress, ReadPath};
+use retryscope::model::spec::RunSpec;
 use retryscope::model::strategy::KeySource;
 use retryscope::model::{Contract, Fault, SimDuration};
 use retryscope::search::fix::NEVER;
 use retryscope::trace::Payload;
-use retryscope_core::internal::advise::{Ticket, questions_on_screen, retention_answer, spec_with_answers};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::advise::questionnaire::{questions_on_screen, retention_answer, spec_with_answers};
+use retryscope_core::advise::ticket::Ticket;
+use retryscope_core::advise::{Advice, Remedy, default_scenario};
 use serde_json::{Value, json};
 
 use crate::support::{self, effort};
@@ -388,7 +389,7 @@ fn names_stay_text_in_markdown() {
         let (_, output) = support::run_on_file("advise --format markdown", &file);
 
         let prose: String = output.split("```").step_by(2).collect();
-        assert!(!prose.contains(name) && prose.contains(&retryscope::report::markdown::cell(name)), "{output}");
+        assert!(!prose.contains(name) && prose.contains(&retryscope_core::report::markdown::cell(name)), "{output}");
     }
 }
 

@@ -6,8 +6,8 @@ use retryscope::model::draw::{Stream, bits, log_uniform, uniform};
 use retryscope::model::number::{exactness, percent};
 use retryscope::model::strategy::{Backoff, Factor, Jitter};
 use retryscope::model::text::{fit, is_hidden, plain_width, width, wrap};
+use retryscope::model::wording::names::identifies_payment;
 use retryscope::model::{Contract, SimDuration, Text, Time};
-use retryscope_core::internal::argument_names::identifies_payment;
 use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 

@@ -1,7 +1,7 @@
 //! Follows the guide to adapting the talk, with its own blocks of JSON.
 
-use retryscope::lesson::{Lesson, full_text, warnings};
 use retryscope::model::Task;
+use retryscope_core::lesson::{Lesson, full_text, warnings};
 use serde_json::{Value, json};
 
 /// The lesson after the guide's last edit.

@@ -3,8 +3,8 @@
 use std::fs;
 
 use retryscope::model::contract::Keys;
+use retryscope::model::spec::RunSpec;
 use retryscope::sim::TooManyEvents;
-use retryscope_core::internal::spec::RunSpec;
 
 use super::{all_pages, read};
 use crate::support;

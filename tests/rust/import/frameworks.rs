@@ -109,7 +109,7 @@ fn a_spans_error_is_read_from_its_words() {
     let first_outcome = |first| {
         let retry = tool("a2", "pay", &json!({"order": 1}), 9_000..9_010);
         let trace = analyze(&otlp(&[first, retry])).run(0).unwrap().trace;
-        retryscope::report::story::text(&trace)
+        retryscope_core::report::story::text(&trace)
     };
     let run = |duration| tool("a1", "pay", &json!({"order": 1}), 0..duration);
     for (span, expected) in [

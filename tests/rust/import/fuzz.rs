@@ -34,7 +34,7 @@ fn exercise(log: &[u8]) -> Result<(), TestCaseError> {
         let reread = record.lines().try_for_each(|line| reader.line(line)).and_then(|()| reader.finish());
         prop_assert!(reread.is_ok(), "{reread:?}\n{record}");
         prop_assert!(retryscope::export::spans::spans(&run.trace).iter().all(|span| span.from <= span.to));
-        prop_assert!(!retryscope::report::story::text(&run.trace).is_empty());
+        prop_assert!(!retryscope_core::report::story::text(&run.trace).is_empty());
     }
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! `broken-response`: the service commits, and the client gets the head of the response and half of its body.
 
-use retryscope::report::story;
+use retryscope_core::report::story;
 use retryscope_tools::lab::faults;
 
 use crate::lab::any_path;

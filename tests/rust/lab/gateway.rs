@@ -1,6 +1,6 @@
 //! `gateway-502`, `gateway-503` and `gateway-504`: the service commits, and the client gets a gateway's error.
 
-use retryscope::report::story;
+use retryscope_core::report::story;
 use retryscope_tools::lab::faults;
 
 use crate::lab::service::ACME;

@@ -368,7 +368,7 @@ fn invalid_messages_get_protocol_errors_and_the_server_continues() {
     assert_eq!(made["structuredContent"]["customer"], "\u{1b}[2J\u{202e}evil", "the client gets back what it gave");
     let output = lab.engine.inspect(|live, _| {
         let events = live.trace().events().iter();
-        events.map(|event| retryscope::report::json::event(live.trace(), event)).collect::<String>()
+        events.map(|event| retryscope_core::report::json::event(live.trace(), event)).collect::<String>()
     });
     assert!(!output.contains(['\u{1b}', '\u{202e}']), "control characters must be escaped");
     assert_eq!(charges(&lab), 1);

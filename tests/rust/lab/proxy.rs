@@ -37,9 +37,9 @@ use std::time::{Duration, Instant};
 
 use retryscope::cli::input::record_from;
 use retryscope::export::mermaid;
-use retryscope::report::story;
 use retryscope::sim::live::FaultSchedule;
 use retryscope::trace::{EventKind, Snapshot, Verdict, record};
+use retryscope_core::report::story;
 use retryscope_tools::evidence::{Doubt, Remark};
 use retryscope_tools::lab::Lab;
 use retryscope_tools::lab::engine::{LossMode, Setup};

@@ -2,8 +2,8 @@
 
 use std::process::Stdio;
 
-use retryscope::report::story;
 use retryscope::trace::record;
+use retryscope_core::report::story;
 use retryscope_tools::lab::Lab;
 use serde_json::{Value, json};
 

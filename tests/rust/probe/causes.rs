@@ -1,6 +1,6 @@
 //! One defect gives one cause, and it is the right one.
 
-use retryscope_core::internal::recipe;
+use retryscope_core::recipe;
 
 use crate::probe::differential;
 use crate::probe::machine::State::{KeyDone, KeyRunning, Main};

@@ -7,10 +7,10 @@ use std::thread;
 use std::time::Duration;
 
 use retryscope::export::page;
-use retryscope::lesson::Lesson;
 use retryscope::room::Room;
 use retryscope::room::handout::offer_lesson;
 use retryscope::room::quiz::number_questions;
+use retryscope_core::lesson::Lesson;
 use retryscope_screen::app::App;
 use retryscope_screen::keys::Action;
 use retryscope_screen::keys::step::StepDirection;
@@ -255,7 +255,7 @@ fn phones_can_get_the_file_as_soon_as_the_projector_announces_it() {
 
 #[test]
 fn a_phone_gets_the_number_and_the_premise_of_each_quiz_question_and_its_result() {
-    let quiz = retryscope::lesson::Lesson::from_json(retryscope::lesson::quizzes()[0]).expect("a quiz");
+    let quiz = retryscope_core::lesson::Lesson::from_json(retryscope_core::lesson::quizzes()[0]).expect("a quiz");
     let mut session = Session::new(LessonState::quiz(quiz.clone()));
     for (beat, number) in quiz.beats.iter().zip(1..) {
         assert_eq!(session.state()["premise"], json!(beat.say));

@@ -391,7 +391,7 @@ fn ctrl_c_names_its_file_and_falls_back_on_the_state_folder() {
 #[test]
 fn without_a_first_quiz_the_second_is_compared_with_the_newest_recent_file() {
     let write_results = |home: &PathBuf, name: &str, right: u32, hours_old: u64| {
-        let quiz = retryscope::lesson::Lesson::from_json(retryscope::lesson::quizzes()[0]).unwrap();
+        let quiz = retryscope_core::lesson::Lesson::from_json(retryscope_core::lesson::quizzes()[0]).unwrap();
         let items: Vec<_> =
             quiz.beats.iter().map(|beat| json!({ "about": beat.title, "answered": 10, "right": right })).collect();
         let path = home.join("work").join(name);
@@ -520,7 +520,7 @@ fn states_are_deleted_after_a_week() {
 fn an_unfinished_quiz_says_so_everywhere_and_counts_only_what_was_asked() {
     let mut host = Host::new("unfinished");
     let mut phone = Phone::joined(host.address);
-    let quiz = retryscope::lesson::Lesson::from_json(retryscope::lesson::quizzes()[0]).unwrap();
+    let quiz = retryscope_core::lesson::Lesson::from_json(retryscope_core::lesson::quizzes()[0]).unwrap();
     host.turn_to(QUIZ_BEFORE, 1);
     let round = round_of(&state(&mut phone));
     assert_eq!(phone.vote(round, quiz.beats[0].question.as_ref().unwrap().right), 200);

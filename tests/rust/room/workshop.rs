@@ -5,9 +5,9 @@ use std::thread;
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use retryscope::lesson::Lesson;
 use retryscope::room::handout::offer_lesson;
 use retryscope::room::workshop::open_workshop;
+use retryscope_core::lesson::Lesson;
 use retryscope_screen::app::App;
 use retryscope_screen::keys::ControlFlow;
 use retryscope_screen::lesson::state::{LessonState, PageKind};
@@ -328,7 +328,7 @@ fn a_quiz_with_a_file_saves_when_it_is_abandoned() {
     let interrupt = KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL);
     for (answer, request) in [('1', Some(SaveRequest::Quiz)), ('t', None)] {
         for quit in [KeyCode::Char('q').into(), interrupt] {
-            let form = retryscope::lesson::Lesson::from_json(retryscope::lesson::quizzes()[0]).unwrap();
+            let form = retryscope_core::lesson::Lesson::from_json(retryscope_core::lesson::quizzes()[0]).unwrap();
             let mut app = App::with_lesson(LessonState::quiz(form), Appearance::default()).unwrap();
             app.set_quiz_results_path(Some("results.json".into()));
             app.key(KeyCode::Char(answer).into());

@@ -4,6 +4,7 @@ use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use proptest::strategy::Strategy as Generate;
 use proptest::test_runner::RngAlgorithm;
+use retryscope::model::circumstance::CircumstanceKind;
 use retryscope::model::contract::{
     Contract, InProgress, KeyRecording, Keys, Mismatch, ReadPath, Reads, Repeat, Retention, StoredOutcomes,
     UnfinishedKey,
@@ -14,6 +15,7 @@ use retryscope::model::fault::{
 };
 use retryscope::model::number::WholeNumber;
 use retryscope::model::scenario::Agent;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::strategy::{
     Attempts, Backoff, Crash, Drift, Jitter, KeySource, OnExhausted, Reaction, RetryTrigger, SuccessCache, Survival,
     Transport, Verify,
@@ -22,8 +24,6 @@ use retryscope::model::task::{Args, Name};
 use retryscope::model::{Fault, Scenario, SimDuration, Strategy, Task, Text};
 use retryscope::sim::simulate;
 use retryscope::trace::Trace;
-use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::spec::RunSpec;
 use serde_json::{Map, Value, json};
 use strum::VariantArray as _;
 

@@ -1,9 +1,8 @@
 //! The advice screen, and the marks on the code of the pinned key.
 
-use retryscope::advise::default_scenario;
-use retryscope::lesson;
 use retryscope::model::Contract;
-use retryscope_core::internal::recipe;
+use retryscope_core::advise::default_scenario;
+use retryscope_core::{lesson, recipe};
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::lesson::state::LessonState;
 use retryscope_screen::theme::Appearance;

@@ -1,12 +1,12 @@
 //! Runs whose counts look right, but hide a late request or a changed amount. Also amounts in other currencies.
 
 use retryscope::model::contract::Retention;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Scenario, SimDuration};
 use retryscope::search::map::PARAMETERS;
 use retryscope::sim::simulate;
-use retryscope_core::internal::caveat::{self, Caveat};
-use retryscope_core::internal::recipe::fix;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::judgement::caveat::{self, Caveat};
+use retryscope_core::recipe::fix;
 use serde_json::{Value, json};
 
 use crate::tui::paint::{at_end, case, paint, press, screen, text, words};

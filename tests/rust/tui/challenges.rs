@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use insta::assert_snapshot;
-use retryscope::challenge::Challenge;
 use retryscope::model::Strategy;
 use retryscope::model::strategy::KeySource;
+use retryscope_core::challenge::Challenge;
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::frame::input::StatusMessage;
 use retryscope_screen::screens::challenges::state::{Challenges, Progress};

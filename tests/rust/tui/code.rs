@@ -172,7 +172,7 @@ fn the_code_of_a_pinned_key_names_each_reason_to_stop() {
 #[test]
 fn a_description_says_that_the_record_checks_a_failure() {
     let app = finished(r#"{"strategy": {"key": "pinned"}, "fault": "none", "whatIf": ["no-responses"]}"#);
-    let story = words(&retryscope::report::story::text(app.trace()));
+    let story = words(&retryscope_core::report::story::text(app.trace()));
     assert!(story.contains("it reports failed if no attempt can have taken effect, and otherwise unknown."), "{story}");
 }
 

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use insta::assert_snapshot;
 use proptest::prelude::*;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Scenario, SimDuration, Text, Time, gallery};
 use retryscope::trace::observed::Observed;
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::frame::input::StatusMessage;
 use retryscope_screen::keys::ControlFlow;

@@ -27,7 +27,7 @@ mod true_pictures;
 use std::time::Duration;
 
 use regex_lite::Regex;
-use retryscope::lesson::{Lesson, ResolvedQuestion};
+use retryscope_core::lesson::{Lesson, ResolvedQuestion};
 use retryscope_screen::app::App;
 use retryscope_screen::keys::ControlFlow;
 use retryscope_screen::keys::{Action, Context};

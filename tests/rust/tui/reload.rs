@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Scenario, Text};
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::app::Screen;
 use retryscope_screen::terminal::Program;
 use retryscope_screen::terminal::runtime::Runtime;

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use proptest::prelude::*;
 use proptest::test_runner::{RngAlgorithm, TestRng};
 use regex_lite::Regex;
-use retryscope::challenge::Challenge;
+use retryscope_core::challenge::Challenge;
 use retryscope_screen::app::seat::{Seat, SeatButton, SeatFrame, SeatInput, SeatTemplate};
 use retryscope_screen::app::{App, Overlay, Screen};
 use retryscope_screen::keys::ControlFlow;

@@ -6,10 +6,10 @@ mod page_keys;
 
 use std::collections::BTreeMap;
 
+use retryscope::model::spec::RunSpec;
+use retryscope::trace::steps::{self, StepKind};
 use retryscope::trace::{EventKind, Payload, Refusal, Response, Trace};
-use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::internal::steps::{self, StepKind};
-use retryscope_core::internal::what_if::WhatIfQuestion;
+use retryscope_core::what_if::WhatIfQuestion;
 use retryscope_screen::app::{App, Screen};
 
 use crate::tui::lesson::{each_page, first_question, forward, is_question, lesson, page_named};

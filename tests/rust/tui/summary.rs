@@ -9,7 +9,7 @@ use ratatui::style::{Color, Modifier};
 use retryscope::model::by_name::Preset;
 use retryscope::model::{Contract, Strategy, Time, json};
 use retryscope::trace::OutcomeKind;
-use retryscope_core::internal::recipe;
+use retryscope_core::recipe;
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::theme::Appearance;
 

@@ -5,9 +5,9 @@
 
 use std::process::Output;
 
-use retryscope::lesson::Lesson;
 use retryscope::model::Scenario;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope::model::spec::RunSpec;
+use retryscope_core::lesson::Lesson;
 use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::LessonState;
 use retryscope_screen::screens::reply::SaveRequest;

@@ -8,10 +8,9 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::Path;
 
-use retryscope_core::internal::report::numbered_story;
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::number::counted;
 use retryscope_core::model::scenario::{Charges, Expect};
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::report;
 use retryscope_core::trace::{EventKind, OutcomeKind, Payload, Trace, Verdict};
 use retryscope_tools::import::{FindingKind, ImportedRun};
@@ -72,7 +71,7 @@ impl Explanation {
 
     /// The run as text. Without timestamps, its events are numbered instead.
     pub(super) fn describe_events(&self) -> String {
-        if self.run.is_timed { report::story::text(&self.run.trace) } else { numbered_story(&self.run.trace) }
+        if self.run.is_timed { report::story::text(&self.run.trace) } else { report::story::numbered(&self.run.trace) }
     }
 
     /// The inferred policy, how well it reproduces the log, and what to do next.

@@ -9,7 +9,6 @@
 use super::Resolver;
 use crate::lesson::form::Beat;
 use crate::lesson::moment::Moment;
-use crate::lesson::presentation::{hides_picture, versus_run};
 use crate::lesson::run_task::RunTask;
 use crate::lesson::{Finding, ResolvedBeat, Versus, View};
 use crate::model::spec::RunSpec;
@@ -80,7 +79,7 @@ impl Resolver {
     /// Checks a page's `versus` field, which compares the page's main run with the same run under another fault.
     pub(super) fn check_versus_run(&mut self, path: &str, versus: Option<&Versus>, main_run: RunIndex) {
         if let Some(versus) = versus {
-            let spec = versus_run(versus, &self.runs[main_run].spec);
+            let spec = self.runs[main_run].spec.with_fault(versus.fault.clone());
             let validation = spec.check();
             // The run is added only to report its errors.
             self.add_run(&format!("{path}.versus"), spec, validation);
@@ -162,7 +161,7 @@ impl Resolver {
 /// A summary always plays to its end.
 fn draws_run_up_to_at(beat: &ResolvedBeat) -> bool {
     let page = &beat.staging.page;
-    beat.screen != View::Summary && page.slide.is_none() && !hides_picture(page)
+    beat.screen != View::Summary && page.slide.is_none() && !page.hides_picture()
 }
 
 fn plays_run(beat: &ResolvedBeat) -> bool {

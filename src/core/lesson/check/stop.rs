@@ -9,7 +9,6 @@
 use super::{Resolver, RunIndex};
 use crate::lesson::form::{ScreenName, StopForm};
 use crate::lesson::moment::{LessonEvent, Moment, NthEvent};
-use crate::lesson::presentation::hides_picture;
 use crate::lesson::staging::{PageStop, StopPoint};
 use crate::lesson::{Finding, Staging, limits};
 use crate::model::Time;
@@ -48,7 +47,7 @@ impl Resolver {
 }
 
 fn point_in_run(path: &str, stop: &StopForm, page: PlayingPage<'_>, trace: &Trace) -> Result<StopPoint, Finding> {
-    if page.staging.chat.is_some() || hides_picture(page.staging) {
+    if page.staging.chat.is_some() || page.staging.hides_picture() {
         let message = "found a stop on a page without a diagram, allowed: without chat, and with a visible column";
         return Err(Finding::at_path(path, message));
     }

@@ -15,7 +15,7 @@ use crate::trace::split::Interruption;
 use crate::trace::{EventKind, Payload, Trace};
 
 /// A clause for each setting whose removal alone gives a wrong, simulated run an honest outcome.
-pub fn decisive_settings(run: &Trace) -> Vec<String> {
+pub(crate) fn decisive_settings(run: &Trace) -> Vec<String> {
     let spec = run.spec().with_circumstances_inlined();
     let mut decisive = Weakness::VARIANTS.to_vec();
     decisive.retain(|weakness| {

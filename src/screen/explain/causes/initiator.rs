@@ -4,9 +4,8 @@
 //! resumes without its progress, and sends request 2. The initiator of request 2 is the restart. A copy that the
 //! network makes of a request does not count.
 
-use retryscope_core::internal::steps;
-use retryscope_core::internal::steps::{HarnessStep, StepKind};
 use retryscope_core::model::AgentId;
+use retryscope_core::trace::steps::{self, HarnessStep, StepKind};
 use retryscope_core::trace::{Event, EventKind, Message, Payload};
 
 use super::{Cause, RunHistory, StageAnchor};

@@ -3,10 +3,10 @@
 //! This compares the idempotency keys of two effects of one task. For example, if neither has a key, the cause is
 //! `Without a key, the service could not spot the repeat.`
 
-use retryscope_core::internal::{steps, why_not_deduplicated};
 use retryscope_core::model::strategy::KeySource;
+use retryscope_core::trace::key_miss::why_not_deduplicated;
 use retryscope_core::trace::world::Charge;
-use retryscope_core::trace::{EventKind, Key};
+use retryscope_core::trace::{EventKind, Key, steps};
 
 use super::{Cause, RunHistory, StageAnchor};
 

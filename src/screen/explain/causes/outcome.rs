@@ -10,11 +10,11 @@
 //! If the agent reports "unknown", a person may look in the ledger and decide. That *decision* is a cause too. The list
 //! names only one cause that *settled* the result: the person's decision if there is one, and otherwise the shortcut.
 
-use retryscope_core::internal::caveat;
-use retryscope_core::internal::steps::{self, StepKind};
+use retryscope_core::judgement::caveat;
 use retryscope_core::model::strategy::KeySource;
 use retryscope_core::model::text::{capital, truncated_name};
 use retryscope_core::model::{AgentId, Time};
+use retryscope_core::trace::steps::{self, StepKind};
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{ChargeId, Event, EventKind, Message, MessageId, OutcomeKind, Payload, Report};
 

@@ -12,8 +12,8 @@
 //! sending. These orders can differ: if request 1 is delayed, request 2 makes the original, and request 1 the
 //! duplicate.
 
-use retryscope_core::internal::steps::{self, RecordState, StepKind};
 use retryscope_core::model::{AgentId, SimDuration, Time};
+use retryscope_core::trace::steps::{self, RecordState, StepKind};
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{Event, EventKind, Message, MessageId, Refusal};
 

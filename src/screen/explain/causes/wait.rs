@@ -5,8 +5,8 @@
 //!
 //! An explanation never tells what happens after the time on screen.
 
-use retryscope_core::internal::names::{NO_CONNECTION, RESET, UNAVAILABLE, refusal_clause};
 use retryscope_core::model::{SimDuration, Time};
+use retryscope_core::trace::names::{NO_CONNECTION, RESET, UNAVAILABLE, refusal_clause};
 use retryscope_core::trace::{Event, EventKind, Message, Payload, Refusal, Response};
 
 use super::{Cause, RunHistory, StageAnchor};

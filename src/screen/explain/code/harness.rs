@@ -17,13 +17,13 @@ mod position;
 mod record;
 
 pub(super) use position::{current_line, has_skipped_an_operation};
-use retryscope_core::internal::names::{
-    CONFLICT, MessageNames, RATE_LIMITED, REFUSED, RESET, SERVER_ERROR, SUCCESS, UNAVAILABLE,
-};
-use retryscope_core::internal::spec::{PinOptions, RunSpec};
+use retryscope_core::model::spec::{PinOptions, RunSpec};
 use retryscope_core::model::strategy::{KeySource, OnExhausted, Reaction, SuccessCache, Verify};
 use retryscope_core::model::text::fit;
 use retryscope_core::model::{SimDuration, Strategy, Task};
+use retryscope_core::trace::names::{
+    CONFLICT, MessageNames, RATE_LIMITED, REFUSED, RESET, SERVER_ERROR, SUCCESS, UNAVAILABLE,
+};
 
 use super::Statement;
 

@@ -11,12 +11,11 @@
 //! Both come in several lengths, and the screen shows the first that fits. A question may have no changed run,
 //! as when the original run already has a restart.
 
-use retryscope_core::internal::caveat::{self, Caveat};
-use retryscope_core::internal::names;
-use retryscope_core::internal::what_if::{NoRunReason, WhatIfQuestion};
+use retryscope_core::judgement::caveat::{self, Caveat};
 use retryscope_core::model::text::capital;
 use retryscope_core::model::{Effect, Scenario};
-use retryscope_core::trace::{OutcomeKind, Report, Tally, Trace};
+use retryscope_core::trace::{OutcomeKind, Report, Tally, Trace, names};
+use retryscope_core::what_if::{NoRunReason, WhatIfQuestion};
 
 use super::facts::RunFacts;
 use crate::explain::wording;

@@ -11,14 +11,15 @@
 
 use std::collections::BTreeMap;
 
-use retryscope_core::internal::circumstance::{Circumstance, CircumstanceKind};
-use retryscope_core::internal::names;
-use retryscope_core::internal::recipe::fix;
-use retryscope_core::internal::spec::PinOptions;
-use retryscope_core::internal::steps::{self, StepKind};
+use retryscope_core::model::circumstance::{Circumstance, CircumstanceKind};
+use retryscope_core::model::spec::PinOptions;
 use retryscope_core::model::strategy::{KeySource, Verify};
 use retryscope_core::model::{AgentId, Fault, Scenario, SimDuration};
-use retryscope_core::trace::{EventKind, Key, Message, OutcomeKind, Payload, Refusal, Response, Snapshot, Trace};
+use retryscope_core::recipe::fix;
+use retryscope_core::trace::steps::{self, StepKind};
+use retryscope_core::trace::{
+    EventKind, Key, Message, OutcomeKind, Payload, Refusal, Response, Snapshot, Trace, names,
+};
 
 use crate::explain::causes::RunHistory;
 use crate::explain::causes::initiator::RetryInitiator;

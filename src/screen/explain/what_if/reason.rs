@@ -14,9 +14,9 @@ mod responses;
 mod rewording;
 mod second_operation;
 
-use retryscope_core::internal::caveat::Caveat;
-use retryscope_core::internal::what_if::{NoRunReason, WhatIfQuestion};
+use retryscope_core::judgement::caveat::Caveat;
 use retryscope_core::trace::{OutcomeKind, Trace};
+use retryscope_core::what_if::{NoRunReason, WhatIfQuestion};
 
 use super::facts::RunFacts;
 use crate::explain::causes::initiator::RetryInitiator;

@@ -14,7 +14,7 @@
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect, Size};
-use retryscope_core::internal::lesson::Bar;
+use retryscope_core::lesson::staging::Bar;
 use retryscope_core::model::text::width;
 
 use super::link_lines;

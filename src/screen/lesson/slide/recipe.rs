@@ -14,7 +14,7 @@
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::text::Line;
-use retryscope_core::internal::lesson::{NextStep, RecipeDecision, Step};
+use retryscope_core::lesson::staging::{NextStep, RecipeDecision, Step};
 use retryscope_core::model::text::width;
 use retryscope_core::trace::OutcomeKind;
 

@@ -12,7 +12,7 @@ use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::style::Modifier;
 use ratatui::text::{Line, Span};
-use retryscope_core::internal::lesson::{LIST_MARKER, list_item};
+use retryscope_core::lesson::staging::{LIST_MARKER, list_item};
 use retryscope_core::model::Text;
 use retryscope_core::model::text::{fit, width};
 

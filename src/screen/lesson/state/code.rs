@@ -6,8 +6,8 @@
 //! Generated code can be a diff from an earlier page. For example, if a naive retry is followed by a pinned key, the
 //! second page marks the lines that pin the key.
 
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::Code;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::strategy::KeySource;
 use retryscope_core::model::{Contract, Strategy};
 use retryscope_core::trace::{Snapshot, Trace};

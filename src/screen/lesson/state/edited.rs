@@ -2,9 +2,8 @@
 
 use std::ops::Range;
 
-use retryscope_core::internal::lesson::{headline_while_playing, stop_of};
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::{MarkedRun, ResolvedQuestion, Staging, View};
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Text, Time};
 
 use super::{LessonState, PageKind, Poll, QuestionBeats, QuestionIdentity};
@@ -65,13 +64,13 @@ impl LessonState {
         }
 
         let (old, new) = (self.content_of(index), edited.content_of(index));
-        let setup = headline_while_playing(new.staging);
-        if setup.is_some() && setup != headline_while_playing(old.staging) {
+        let setup = new.staging.headline_while_playing.as_ref();
+        if setup.is_some() && setup != old.staging.headline_while_playing.as_ref() {
             return EditedPart::Setup;
         }
-        let stop = stop_of(new.staging);
+        let stop = new.staging.stop.as_ref();
         let has_same_run = old.run_and_end_time == new.run_and_end_time;
-        if stop.is_some() && stop != stop_of(old.staging) && has_same_run {
+        if stop.is_some() && stop != old.staging.stop.as_ref() && has_same_run {
             return EditedPart::Stop;
         }
 

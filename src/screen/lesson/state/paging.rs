@@ -7,8 +7,8 @@
 
 use std::ops::Range;
 
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::View;
+use retryscope_core::model::spec::RunSpec;
 
 use super::{LessonState, PageKind};
 

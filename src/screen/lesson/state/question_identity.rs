@@ -12,7 +12,7 @@
 //! | "How many?" under `lost-ack` and under `redelivery` | The same two, swapped | Each by its run |
 //! | "How many?" twice under `lost-ack` | One of them | No, because it could be either |
 
-use retryscope_core::internal::joiner::escape_joiners;
+use retryscope_core::model::joiner::escape_joiners;
 use retryscope_core::model::key::fingerprint;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

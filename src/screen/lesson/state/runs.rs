@@ -6,10 +6,10 @@
 
 use std::time::Duration;
 
-use retryscope_core::internal::circumstance::Rewording;
-use retryscope_core::internal::lesson::{self, StopPoint, fix_name};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::lesson::staging::StopPoint;
 use retryscope_core::lesson::{Pane, View};
+use retryscope_core::model::circumstance::Rewording;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Task, Text, Time};
 use retryscope_core::trace::{EventKind, Trace};
 
@@ -65,7 +65,7 @@ impl LessonState {
     pub(crate) fn earlier_fixes(&self) -> impl Iterator<Item = (&Text, RunSpec, Time)> {
         self.pages[..self.page_index].iter().filter_map(|page| {
             let staging = self.staging_of(*page);
-            let name = fix_name(staging)?;
+            let name = staging.fix_name.as_ref()?;
             if staging.hide.contains(&Pane::Ledger) {
                 return None;
             }
@@ -94,12 +94,12 @@ impl LessonState {
 
     /// The sentence that takes the headline's place while the page plays.
     pub(crate) fn setup_sentence(&self) -> Option<&Text> {
-        lesson::headline_while_playing(self.staging())
+        self.staging().headline_while_playing.as_ref()
     }
 
     /// The sentence that takes the headline's place at the page's stop.
     pub(crate) fn stop_sentence(&self) -> Option<&Text> {
-        lesson::stop_of(self.staging()).map(|stop| &stop.headline)
+        self.staging().stop.as_ref().map(|stop| &stop.headline)
     }
 
     /// The sentence that a paused page keeps. An answer's page opens with its question.
@@ -120,7 +120,7 @@ impl LessonState {
 
     /// The page's stop. `runs` is needed only for a summary, which stops when the last of its agents has reported.
     pub(crate) fn speaker_stop(&self, runs: &[&Trace]) -> Option<SpeakerStop> {
-        match lesson::stop_of(self.staging())?.point {
+        match self.staging().stop.as_ref()?.point {
             StopPoint::InRun { at, event_limit } => Some(SpeakerStop { at, event_limit }),
             StopPoint::AllReported => {
                 let events = runs.iter().flat_map(|run| run.events());
@@ -133,7 +133,7 @@ impl LessonState {
     /// The time of the first effect after the stop. From then on, a sentence such as "One request, one charge" may be
     /// false, so the caption replaces it.
     pub(crate) fn stop_sentence_expiry(&self, run: &Trace) -> Option<Time> {
-        let StopPoint::InRun { at, event_limit } = lesson::stop_of(self.staging())?.point else { return None };
+        let StopPoint::InRun { at, event_limit } = self.staging().stop.as_ref()?.point else { return None };
         let events_at_stop = event_limit.unwrap_or_else(|| run.events().partition_point(|event| event.at <= at));
         let mut later_events = run.events().iter().skip(events_at_stop);
         later_events.find(|event| matches!(event.what, EventKind::Committed { .. })).map(|effect| effect.at)
@@ -141,7 +141,7 @@ impl LessonState {
 
     /// Whether the page asks for the progress bar.
     pub(crate) fn has_progress_bar(&self) -> bool {
-        lesson::has_progress_bar(self.staging())
+        self.staging().has_progress_bar
     }
 
     /// The simulated time from which the page plays. If the previous page showed the same run up to 00:30, this page
@@ -193,7 +193,7 @@ impl LessonState {
         let end = end.min(clock::end(runs));
 
         let is_still = staging.slide.is_some()
-            || lesson::hides_picture(staging)
+            || staging.hides_picture()
             || self.page().kind == PageKind::Results
             || matches!(screen, View::CompareStrategies | View::CompareFaults);
         let range = if is_still {

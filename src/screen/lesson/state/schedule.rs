@@ -5,7 +5,6 @@
 //! has three pages and 90 s, page 2 has the *slot* from 0:00 to 0:30, and page 3 from 0:30 to 1:00. The first
 //! page's 30 s are not counted.
 
-use retryscope_core::internal::lesson::chapter_duration;
 use serde::{Deserialize, Serialize};
 
 use super::LessonState;
@@ -58,7 +57,7 @@ impl LessonState {
         let beat = self.pages[index].beat;
         let pages = self.pages_of_chapter(self.lesson.beats[beat].chapter).len();
         // Each beat keeps a copy of its chapter's duration in its staging.
-        let duration = chapter_duration(&self.lesson.beats[beat].staging)?;
+        let duration = self.lesson.beats[beat].staging.chapter_duration?;
         Some(duration.as_ms() / pages as u64)
     }
 }

@@ -14,7 +14,7 @@
 
 use std::sync::LazyLock;
 
-use retryscope_core::internal::lesson::{self, Step, answer_note, bars, code_steps, recipe_decisions};
+use retryscope_core::lesson::staging::Step;
 use retryscope_core::lesson::{Code, Slide, Staging};
 use retryscope_core::model::Text;
 
@@ -42,12 +42,12 @@ impl LessonState {
 
     /// Whether the page is a recipe: numbered steps, and a table of decisions that says what follows each response.
     pub(crate) fn is_on_recipe(&self) -> bool {
-        !recipe_decisions(self.staging()).is_empty()
+        !self.staging().recipe_decisions().is_empty()
     }
 
     /// Whether one of the pages is a recipe.
     pub(crate) fn has_recipe(&self) -> bool {
-        self.lesson.beats.iter().any(|beat| !recipe_decisions(&beat.staging.page).is_empty())
+        self.lesson.beats.iter().any(|beat| !beat.staging.page.recipe_decisions().is_empty())
     }
 
     /// Whether the page has only text: a question without a picture, or the results of a quiz.
@@ -61,7 +61,7 @@ impl LessonState {
 
     /// Whether the current beat asks its question without a picture. The answer's page may still have a picture.
     pub(crate) fn is_asked_without_picture(&self) -> bool {
-        let is_hidden = lesson::hides_picture(&self.beat().staging.page);
+        let is_hidden = self.beat().staging.page.hides_picture();
         is_hidden && self.beat().question.is_some()
     }
 
@@ -72,7 +72,7 @@ impl LessonState {
 
     pub(super) fn presenter_note_of(&self, page: Page) -> Option<&Text> {
         if page.kind == PageKind::Answer
-            && let Some(note) = answer_note(&self.lesson.beats[page.beat].staging)
+            && let Some(note) = self.lesson.beats[page.beat].staging.answer_note.as_ref()
         {
             return Some(note);
         }
@@ -103,13 +103,13 @@ impl LessonState {
         let staging = self.staging_of(page);
         let mut narration = self.narration_of(page).to_vec();
         // The lines of a code listing are left out, but the sentences that explain its numbered steps are included.
-        narration.extend(staging.code.iter().flat_map(code_steps).map(Step::sentence));
+        narration.extend(staging.code.iter().flat_map(Code::steps).map(Step::sentence));
 
         let mut texts = Vec::from_iter(staging.headline.clone());
         match &staging.slide {
             Some(Slide::Text { title, link }) => {
                 texts.extend(title.clone());
-                for chart_bar in bars(staging) {
+                for chart_bar in &staging.bars {
                     texts.push(Text::new(&format!("{}: {}.", chart_bar.label, chart_bar.value_text())));
                 }
                 texts.extend(narration);

@@ -16,12 +16,12 @@
 
 use std::sync::{Arc, OnceLock};
 
-use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::internal::what_if::RunChange;
 use retryscope_core::model::by_name::Preset as _;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Contract, Fault, Scenario, SimDuration, Time};
 use retryscope_core::sim::Simulator;
 use retryscope_core::trace::Trace;
+use retryscope_core::what_if::RunChange;
 
 use super::circumstances::GridCircumstances;
 use super::column::{StrategyColumn, list_columns};

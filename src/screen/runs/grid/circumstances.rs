@@ -8,8 +8,8 @@
 //!
 //! A circumstance is not shared if one of its kind is chosen. Nor is a rewording shared if the operation starts over.
 
-use retryscope_core::internal::circumstance::Circumstance;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::circumstance::Circumstance;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Fault, Scenario};
 
 use super::Grid;

@@ -1,6 +1,6 @@
 //! The columns of the grid of runs: the preset strategies, and then the user's own.
 
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Scenario, SimDuration, Strategy};
 
 use super::Sets;

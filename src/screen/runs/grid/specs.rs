@@ -3,8 +3,8 @@
 //! A cell takes its strategy from the column, and its fault from the row. The rest of the `base` scenario and the
 //! circumstances are the same in all cells.
 
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
+use retryscope_core::model::spec::RunSpec;
 
 use super::circumstances::GridCircumstances;
 

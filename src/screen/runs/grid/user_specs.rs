@@ -1,7 +1,7 @@
 //! The user's own scenario, which a grid keeps so that its strategy, fault and contract stay selectable.
 
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::by_name::Preset as _;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Contract, Scenario};
 
 use super::Grid;

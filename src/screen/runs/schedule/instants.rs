@@ -5,9 +5,9 @@
 
 use std::time::Duration;
 
-use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_core::model::Time;
 use retryscope_core::trace::event::{agent_event, any_event, attempt_event, ledger_event, service_event};
+use retryscope_core::trace::steps::{self, StepKind};
 use retryscope_core::trace::{Event, EventKind, Payload, Trace};
 
 use super::PlaybackRange;

@@ -29,13 +29,13 @@ mod search;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, OnceLock};
 
+use retryscope_core::advise::given::{Certainty, GivenAnswers};
+use retryscope_core::advise::questionnaire::{answer_text_in, is_relevant, is_same_spec, questions_on_screen};
+use retryscope_core::advise::ticket::Ticket;
 use retryscope_core::advise::{Advice, Answer, Question, without_fault_or_expectations};
-use retryscope_core::internal::advise::{
-    Certainty, GivenAnswers, Ticket, answer_text_in, is_relevant, is_same_spec, questions_on_screen,
-};
-use retryscope_core::internal::recipe::cites_own_source;
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Contract;
+use retryscope_core::model::spec::RunSpec;
+use retryscope_core::recipe::vendor::cites_own_source;
 use retryscope_core::trace::Trace;
 
 use self::pages::RetentionStatus;

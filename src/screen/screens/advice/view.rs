@@ -9,7 +9,7 @@ pub(super) use details::first_sentence_of_next_screenful;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::advise::{Ticket, TicketLine};
+use retryscope_core::advise::ticket::{Ticket, TicketLine};
 use retryscope_core::model::number::counted;
 
 use super::state::{AdviceState, Page};

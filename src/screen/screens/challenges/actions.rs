@@ -10,9 +10,9 @@
 //!
 //! Tab switches between that view and the field [`editor`], in which the player changes the run's fields directly.
 
+use retryscope_core::challenge::judge::GradedSubmission;
 use retryscope_core::challenge::{Grade, Kind};
-use retryscope_core::internal::challenge::GradedSubmission;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::strategy::Verify;
 use retryscope_core::search::safety::Failure;
 

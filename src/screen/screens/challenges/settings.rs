@@ -3,10 +3,10 @@
 //! A `FixSetting` is a row on screen, such as "Attempts". A `SettingValue` is one of its options, such as 3.
 
 use retryscope_core::challenge::Challenge;
-use retryscope_core::internal::recipe;
-use retryscope_core::internal::spec::{PinOptions, RunSpec};
+use retryscope_core::model::spec::{PinOptions, RunSpec};
 use retryscope_core::model::strategy::{Attempts, KeySource, OnExhausted, Verify};
 use retryscope_core::model::{Scenario, SimDuration};
+use retryscope_core::recipe;
 
 use crate::explain::wording;
 use crate::keys::step::StepDirection;

@@ -13,10 +13,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use grading::{GradeCache, Grading};
+use retryscope_core::challenge::built_in::HEADINGS;
 use retryscope_core::challenge::{Challenge, Grade};
-use retryscope_core::internal::challenge::HEADINGS;
-use retryscope_core::internal::joiner::escape_joiners;
 use retryscope_core::model::Task;
+use retryscope_core::model::joiner::escape_joiners;
 use retryscope_core::search::safety::Failure;
 
 use super::audience::Standing;

@@ -18,12 +18,12 @@ pub(crate) mod open;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::challenge::rules::Exclusion;
 use retryscope_core::challenge::{Challenge, Kind};
-use retryscope_core::internal::challenge::Exclusion;
-use retryscope_core::internal::recipe;
 use retryscope_core::model::Text;
 use retryscope_core::model::number::counted;
 use retryscope_core::model::text::width;
+use retryscope_core::recipe;
 
 use super::state::Challenges;
 use crate::frame::annotations::AnnouncementTopic;

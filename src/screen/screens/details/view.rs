@@ -6,7 +6,7 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::details::Topic;
+use retryscope_core::sim::details::topics::Topic;
 use retryscope_core::trace::Trace;
 
 use crate::explain::{details, wording};

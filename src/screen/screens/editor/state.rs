@@ -14,8 +14,8 @@ mod steps;
 
 use form::NUMBERING_FIELDS;
 pub use form::{Row, RowKind, ValueKind, rows, shown};
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::json::Errors;
+use retryscope_core::model::spec::RunSpec;
 use serde_json::{Value, json};
 
 use crate::keys::step::StepDirection;

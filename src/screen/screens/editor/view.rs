@@ -13,8 +13,8 @@ pub(crate) mod labels;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::number::counted;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::text::{Text, width};
 
 use super::state::{Edit, Row, RowKind, shown};

@@ -4,7 +4,6 @@ use crate::theme::Appearance;
 
 /// Decides a finding's symbol and colour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Severity {
     Duplicate,
     Possible,

@@ -14,7 +14,7 @@
 //!
 //! A *fix* is the change that would have prevented the harm that the player caused.
 
-use retryscope_core::internal::challenge::{Game, Move, StopReason};
+use retryscope_core::challenge::game::{Game, Move, StopReason};
 use retryscope_core::sim::TooManyEvents;
 
 use super::buttons;

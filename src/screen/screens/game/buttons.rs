@@ -2,7 +2,8 @@
 //!
 //! The buttons differ at each [stop](retryscope_core::challenge#terms) of the game.
 
-use retryscope_core::internal::challenge::{Game, Move, StopReason, Trick};
+use retryscope_core::challenge::game::{Game, Move, StopReason};
+use retryscope_core::challenge::trick::Trick;
 
 use super::state::{GamePhase, GameState};
 use crate::explain::wording::message_name;

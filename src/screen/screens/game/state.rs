@@ -2,8 +2,9 @@
 //!
 //! A *position* is the game at a [stop](retryscope_core::challenge#terms).
 
-use retryscope_core::internal::challenge::{Game, Move, Trick};
-use retryscope_core::internal::recipe::fix::{self, RunFix};
+use retryscope_core::challenge::game::{Game, Move};
+use retryscope_core::challenge::trick::Trick;
+use retryscope_core::recipe::fix::{self, RunFix};
 
 #[derive(Debug)]
 pub(crate) struct GameState {

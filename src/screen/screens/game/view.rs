@@ -22,8 +22,8 @@ use button_rows::ButtonRows;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
+use retryscope_core::challenge::game::{Game, Move, StopReason};
 use retryscope_core::challenge::{Grade, Kind, facts};
-use retryscope_core::internal::challenge::{Game, Move, StopReason};
 use retryscope_core::model::Time;
 use retryscope_core::trace::MessageId;
 

@@ -5,7 +5,9 @@
 
 pub(super) mod result;
 
-use retryscope_core::internal::challenge::{DeadlineKind, Game, Move, StopReason, Trick};
+use retryscope_core::challenge::game::deadlines::DeadlineKind;
+use retryscope_core::challenge::game::{Game, Move, StopReason};
+use retryscope_core::challenge::trick::Trick;
 use retryscope_core::model::number::counted;
 use retryscope_core::model::text::capital;
 use retryscope_core::trace::{Event, EventKind, Message, Payload, Response, Trace};

@@ -1,6 +1,6 @@
 //! The state of the Incidents screen. A *case* is a publicly reported incident, simulated as a run.
 
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Text, gallery};
 use retryscope_core::trace::Trace;
 

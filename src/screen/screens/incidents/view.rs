@@ -13,7 +13,7 @@
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
-use retryscope_core::internal::outcome;
+use retryscope_core::model::kind::words::{OutcomeWords, outcome_words};
 use retryscope_core::trace::{OutcomeKind, Trace};
 
 use super::state::Cases;
@@ -168,7 +168,7 @@ fn join_legend_entries(
 ) -> LineBuilder {
     let mut line = LineBuilder::new(appearance).text(StyleRole::Text, " ");
     let grouping_key = |kind: &OutcomeKind| {
-        let words = outcome::outcome_words(*kind);
+        let words = outcome_words(*kind);
         [words.label, words.short_label]
     };
     for group in kinds.chunk_by(|one, other| grouping_key(one) == grouping_key(other)) {
@@ -181,11 +181,11 @@ fn join_legend_entries(
 }
 
 fn full_label(kind: OutcomeKind) -> &'static str {
-    outcome::outcome_words(kind).label
+    outcome_words(kind).label
 }
 
 fn compact_label(kind: OutcomeKind) -> &'static str {
-    let outcome::OutcomeWords { label, short_label, .. } = outcome::outcome_words(kind);
+    let OutcomeWords { label, short_label, .. } = outcome_words(kind);
     // The short labels would not tell a false success from a false failure, so every wrong outcome keeps its full
     // label.
     if is_wrong(kind) { label } else { short_label }

@@ -1,7 +1,7 @@
 //! The strategy that the run screen offers after a duplicate.
 
-use retryscope_core::internal::judgement;
-use retryscope_core::internal::spec::PinOptions;
+use retryscope_core::judgement;
+use retryscope_core::model::spec::PinOptions;
 use retryscope_core::trace::{OutcomeKind, Snapshot, Trace};
 
 use crate::explain::causes::RunHistory;

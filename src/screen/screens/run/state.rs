@@ -1,8 +1,7 @@
 //! The state of the run screen, apart from its run and its clock.
 
-use retryscope_core::internal::lesson::versus_run;
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::lesson::Code;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::trace::{Snapshot, Trace};
 
 use super::tried_fixes::TriedFixes;
@@ -38,7 +37,10 @@ impl RunState {
             shows_code: staging.code.is_some() && !lesson.is_on_recipe(),
             // If the user opens this run in Explore, keep showing the service's code.
             code_subject: if staging.code == Some(Code::Service) { CodeSubject::Service } else { CodeSubject::Harness },
-            versus_trace: staging.versus.as_ref().and_then(|versus| versus_run(versus, run).simulate().ok()),
+            versus_trace: staging
+                .versus
+                .as_ref()
+                .and_then(|versus| run.with_fault(versus.fault.clone()).simulate().ok()),
             earlier_fixes: TriedFixes::before_current_page(lesson),
         }
     }

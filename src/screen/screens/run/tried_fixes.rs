@@ -6,7 +6,6 @@
 //! - A tick, if the ledger agrees with the report.
 //! - A neutral pointer otherwise.
 
-use retryscope_core::internal::lesson::fix_name;
 use retryscope_core::lesson::Pane;
 use retryscope_core::model::Text;
 
@@ -30,7 +29,7 @@ impl TriedFixes {
     /// The fixes of the pages before the current page. Empty unless the current page tries a fix too.
     pub(crate) fn before_current_page(lesson: &LessonState) -> Self {
         let mut fixes = Self::default();
-        if fix_name(lesson.staging()).is_some() {
+        if lesson.staging().fix_name.is_some() {
             for (name, run, at) in lesson.earlier_fixes() {
                 fixes.add(name, run.simulate().map_or(Agreement::Undecided, |trace| Agreement::at(&trace, at)));
             }
@@ -49,7 +48,7 @@ impl TriedFixes {
 
     /// Lists these fixes and the current page's fix. The oldest are dropped until the line fits in `columns`.
     pub(crate) fn line(&self, page: &PageInput<'_>, columns: usize) -> Option<LineBuilder> {
-        let current_fix = fix_name(page.lesson_on_screen()?.staging())?;
+        let current_fix = page.lesson_on_screen()?.staging().fix_name.as_ref()?;
         let mut all = self.clone();
         all.add(current_fix, revealed_agreement(page));
 

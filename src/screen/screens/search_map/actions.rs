@@ -1,6 +1,6 @@
 //! Actions on two tabs: Search, which tries combinations of faults, and Map (`heat`), which varies two settings.
 
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::spec::RunSpec;
 
 use super::state::SearchScreen;
 use super::state::heat::{X_AXIS, Y_AXIS};

@@ -14,7 +14,7 @@ mod search;
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
-use retryscope_core::internal::names;
+use retryscope_core::trace::names;
 
 use super::state::SearchScreen;
 use crate::explain::wording;

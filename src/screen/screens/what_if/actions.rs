@@ -1,8 +1,8 @@
 //! Actions on the "What if" screen. It starts with a `list` of questions, such as "What if the agent restarts?" Tab
 //! replaces that with `faults`: the other things that could happen to one message, such as arriving late.
 
-use retryscope_core::internal::what_if::WhatIfQuestion;
 use retryscope_core::model::Time;
+use retryscope_core::what_if::WhatIfQuestion;
 
 use super::state::{QuestionList, WhatIf};
 use crate::frame::input::StatusMessage;

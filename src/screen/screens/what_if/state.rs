@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use rayon::prelude::*;
-use retryscope_core::internal::caveat;
-use retryscope_core::internal::circumstance::Rewording;
-use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::internal::what_if::{NoRunReason, RunChange, WhatIfQuestion};
+use retryscope_core::judgement::caveat;
+use retryscope_core::model::circumstance::Rewording;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::sim::Simulator;
 use retryscope_core::trace::Trace;
+use retryscope_core::what_if::{NoRunReason, RunChange, WhatIfQuestion};
 
 use crate::explain::what_if::answer::RunEnding;
 use crate::explain::what_if::reason;

@@ -5,7 +5,7 @@ mod questions;
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
-use retryscope_core::internal::names;
+use retryscope_core::trace::names;
 
 use super::state::WhatIf;
 use crate::frame::input::ViewInput;

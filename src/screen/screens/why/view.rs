@@ -13,10 +13,10 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::recipe;
-use retryscope_core::internal::recipe::fix::StepRole;
 use retryscope_core::model::Time;
 use retryscope_core::model::number::counted;
+use retryscope_core::recipe;
+use retryscope_core::recipe::fix::StepRole;
 use retryscope_core::trace::{OutcomeKind, Snapshot};
 
 use super::state::Why;

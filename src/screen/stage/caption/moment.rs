@@ -5,12 +5,12 @@
 //! 3. The clock is between events: `The agent waits for a response to request 1.`
 //! 4. Any other events get their usual description, from `headline_in`.
 
-use retryscope_core::internal::names::{Vocabulary, headline_in};
-use retryscope_core::internal::steps;
 use retryscope_core::model::AgentId;
 use retryscope_core::model::text::capital;
+use retryscope_core::trace::story::brief::headline_in;
+use retryscope_core::trace::story::vocabulary::Vocabulary;
 use retryscope_core::trace::world::Activity;
-use retryscope_core::trace::{Delivery, EventKind, Key, Payload};
+use retryscope_core::trace::{Delivery, EventKind, Key, Payload, steps};
 
 use crate::explain::wording::{agent_name, distinguishing_operation_id, key_name, message_name};
 use crate::stage::scene::Scene;

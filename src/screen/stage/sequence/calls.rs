@@ -11,7 +11,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use retryscope_core::internal::{Currency, DisplayedArgument};
+use retryscope_core::model::currency::Currency;
+use retryscope_core::model::effect::argument::DisplayedArgument;
 use retryscope_core::model::task::Args;
 use retryscope_core::model::{AgentId, ArgsId, Effect, Text};
 use serde_json::Value;

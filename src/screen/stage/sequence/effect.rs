@@ -13,8 +13,8 @@
 mod values;
 
 use ratatui::style::Modifier;
-use retryscope_core::internal::DisplayedArgument;
 use retryscope_core::model::AgentId;
+use retryscope_core::model::effect::argument::DisplayedArgument;
 use retryscope_core::model::task::Args;
 use retryscope_core::model::text::width;
 use retryscope_core::trace::world::Charge;

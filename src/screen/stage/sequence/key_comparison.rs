@@ -14,10 +14,9 @@
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::{Modifier, Style};
-use retryscope_core::internal::names;
 use retryscope_core::lesson::Pane;
 use retryscope_core::model::text::width;
-use retryscope_core::trace::{Key, Message, Payload};
+use retryscope_core::trace::{Key, Message, Payload, names};
 
 use super::Stage;
 use super::columns::LARGE_KEY_IN_FLIGHT_WIDTH;

@@ -2,7 +2,7 @@
 //! it give the shorter forms of a user's text.
 
 use ratatui::style::Style;
-use retryscope_core::internal::DisplayedArgument;
+use retryscope_core::model::effect::argument::DisplayedArgument;
 use retryscope_core::model::text::width;
 
 use super::Stage;

@@ -6,7 +6,7 @@
 //! A slow message has two rows: its `Arrow::Departure` and its `Arrow::Landing`. See
 //! [the terms of the stage](super#terms).
 
-use retryscope_core::internal::names::{self, MessageNames};
+use retryscope_core::trace::names::{self, MessageNames};
 use retryscope_core::trace::{Key, Message, MessageId, Payload, Response, Snapshot, Trace};
 
 use super::Stage;

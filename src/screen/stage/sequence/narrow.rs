@@ -21,9 +21,9 @@ mod words;
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
-use retryscope_core::internal::caveat::Caveat;
-use retryscope_core::internal::outcome;
+use retryscope_core::judgement::caveat::Caveat;
 use retryscope_core::model::Time;
+use retryscope_core::model::kind::words::outcome_words;
 use retryscope_core::trace::OutcomeKind;
 
 use super::axis::{self, MARGINS_FROM_WIDTH};
@@ -247,7 +247,7 @@ fn count_forms_with_outcome(scene: &Scene<'_>, kind: OutcomeKind) -> Vec<String>
     // `1 charge` looks right even if the agent reported "failed", so such an outcome is named too.
     if kind != OutcomeKind::Right && !scene.snapshot.is_duplicate() {
         let longest = &forms[0];
-        let words = outcome::outcome_words(kind);
+        let words = outcome_words(kind);
         let labelled = [words.label, words.short_label].map(|label| format!("{longest}: {label}"));
         forms.splice(..0, labelled);
     }

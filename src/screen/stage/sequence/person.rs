@@ -14,8 +14,8 @@ use std::ops::Range;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use retryscope_core::internal::steps::{self, HarnessStep, StepKind};
 use retryscope_core::model::Time;
+use retryscope_core::trace::steps::{self, HarnessStep, StepKind};
 use retryscope_core::trace::{EventKind, Report, Trace};
 
 use super::Stage;

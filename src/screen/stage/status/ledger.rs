@@ -3,9 +3,9 @@
 //! The [`CountState`] decides its colour and its words. It has one list of [alternative texts](super), and a second for
 //! the banner.
 
-use retryscope_core::internal::Currency;
-use retryscope_core::internal::caveat::Caveat;
+use retryscope_core::judgement::caveat::Caveat;
 use retryscope_core::lesson::Pane;
+use retryscope_core::model::currency::Currency;
 use retryscope_core::trace::Verdict;
 
 use super::StatusBar;

@@ -10,10 +10,10 @@
 
 use std::collections::BTreeSet;
 
-use retryscope_core::internal::steps::{self, StepKind};
-use retryscope_core::internal::{names, outcome};
 use retryscope_core::lesson::Pane;
-use retryscope_core::trace::{OutcomeKind, Report};
+use retryscope_core::model::kind::words::{OutcomeWords, outcome_words};
+use retryscope_core::trace::steps::{self, StepKind};
+use retryscope_core::trace::{OutcomeKind, Report, names};
 
 use super::StatusBar;
 use crate::explain::wording::distinguishing_operation_id;
@@ -56,7 +56,7 @@ fn shows_false_failure(scene: &Scene<'_>) -> bool {
 }
 
 fn false_failure_texts(short_reports: &str) -> Vec<String> {
-    let outcome::OutcomeWords { label, short_label, .. } = outcome::outcome_words(OutcomeKind::FalseFailure);
+    let OutcomeWords { label, short_label, .. } = outcome_words(OutcomeKind::FalseFailure);
     vec![
         format!("Reported: {short_reports}, {label}"),
         format!("{short_reports}, {label}"),

@@ -2,7 +2,7 @@
 //!
 //! The advice depends on how the task's tool reaches the service, for example by SQL or by HTTP.
 
-use retryscope_core::internal::recipe;
+use retryscope_core::recipe;
 
 use super::{FindingCall, FindingKind, KeyBehavior};
 use crate::evidence::history::LinkReason;

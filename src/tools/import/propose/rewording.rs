@@ -5,9 +5,9 @@
 //!
 //! Only free text counts, because a call with a new recipient is another operation.
 
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::contract::Mismatch;
 use retryscope_core::model::number::WholeNumber;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::strategy::Drift;
 use retryscope_core::trace::{Payload, Refusal, Response};
 use serde_json::{Map, Value};

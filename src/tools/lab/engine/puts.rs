@@ -9,7 +9,7 @@ use hyper::Method;
 use hyper::body::Bytes;
 use hyper::header::CONTENT_RANGE;
 use hyper::http::request::Parts;
-use retryscope_core::internal::live::{ResourceWrite, identical_overwrite_count};
+use retryscope_core::sim::live::overwrites::{ResourceWrite, identical_overwrite_count};
 
 use super::state::EngineState;
 use crate::evidence::Fingerprint;

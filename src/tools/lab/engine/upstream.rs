@@ -6,8 +6,8 @@
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
-use retryscope_core::internal::live::break_off_upstream;
 use retryscope_core::sim::live::UpstreamOutcome;
+use retryscope_core::sim::live::input::break_off_upstream;
 use retryscope_core::trace::{MessageId, Refusal};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 

@@ -22,8 +22,8 @@ mod fault_hints;
 mod key_hints;
 mod report_hints;
 
-use retryscope_core::internal::recipe;
 use retryscope_core::model::text::wrap;
+use retryscope_core::recipe;
 use retryscope_core::report::markdown::cell;
 use retryscope_core::trace::Refusal;
 use serde::Serialize;

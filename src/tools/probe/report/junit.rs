@@ -1,7 +1,6 @@
 //! The `JUnit` report: a failure for `fail`, an error for `unknown`, and a passing case for `warn`.
 
-use retryscope_core::internal::report::{Skipped, suite_with_skipped};
-use retryscope_core::report::junit::{Case, Found};
+use retryscope_core::report::junit::{Case, Found, Skipped, suite_with_skipped};
 
 use super::{Report, text};
 use crate::probe::Check;

@@ -2,8 +2,8 @@
 
 use std::fmt::Display;
 
-use retryscope_core::internal::report::{Skipped, suite_with_skipped};
 use retryscope_core::report::json::pretty;
+use retryscope_core::report::junit::{Skipped, suite_with_skipped};
 use serde_json::{Value, json};
 
 use super::Format;

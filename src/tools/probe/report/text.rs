@@ -2,8 +2,8 @@
 //!
 //! The [probe](crate::probe) defines checks, trials and findings.
 
-use retryscope_core::internal::recipe;
 use retryscope_core::model::text::{fit, wrap};
+use retryscope_core::recipe;
 use retryscope_core::report::markdown::cell;
 
 use super::Report;

@@ -2,13 +2,13 @@
 
 use std::fs;
 
-use retryscope::challenge::{Challenge, Grade, Kind, facts};
+use retryscope::model::spec::RunSpec;
 use retryscope::model::strategy::{KeySource, OnExhausted};
 use retryscope::model::{Fault, Scenario, Strategy};
 use retryscope::search::Bounds;
 use retryscope::search::explore::every_plan;
 use retryscope::sim::simulate;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::challenge::{Challenge, Grade, Kind, facts};
 use serde_json::{Value, json};
 
 use super::stored_text;

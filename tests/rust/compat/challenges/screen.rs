@@ -1,6 +1,6 @@
 //! The challenges and the saved progress of earlier releases, on screen.
 
-use retryscope::challenge::{Kind, facts};
+use retryscope_core::challenge::{Kind, facts};
 use retryscope_screen::screens::challenges::state::{Challenges, Progress};
 use retryscope_screen::theme::Appearance;
 

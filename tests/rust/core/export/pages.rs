@@ -6,10 +6,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use regex_lite::Regex;
 use retryscope::export::page;
-use retryscope::lesson::Lesson;
 use retryscope::model::text::escape_markup;
 use retryscope::model::{Scenario, Time, gallery};
-use retryscope_core::internal::recipe;
+use retryscope_core::lesson::Lesson;
+use retryscope_core::recipe;
 use retryscope_screen::lesson::state::{LessonState, PageKind};
 use retryscope_screen::runs::pace::Pace;
 use retryscope_screen::runs::schedule::{PlaybackRange, PlaybackSchedule};
@@ -364,10 +364,7 @@ fn each_cell_of_the_summary_opens_every_tick_of_its_run_and_leads_back() {
     assert_eq!(sections.len(), 16);
     for (section, scenario) in sections.into_iter().zip(Scenario::presets()) {
         let run = run(&scenario);
-        assert!(
-            shows(between(section, "<h2", "</h2>"), &retryscope_core::internal::names::run_title(&run)),
-            "{section}"
-        );
+        assert!(shows(between(section, "<h2", "</h2>"), &retryscope_core::trace::names::run_title(&run)), "{section}");
         assert_eq!(between(section, "class=\"return\" href=\"#", "\""), between(summary, "id=\"", "\""));
         let steps = LESSON.steps(section);
         let ticks = steps.iter().filter(|step| step.get("isBetweenTicks").is_none()).map(|step| step["atMs"].clone());

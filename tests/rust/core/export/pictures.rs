@@ -10,7 +10,7 @@ use regex_lite::Regex;
 use retryscope::export::screen::Screen;
 use retryscope::export::{cast, svg};
 use retryscope::model::Time;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope::model::spec::RunSpec;
 use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::{LessonState, PageKind};
 use retryscope_screen::theme::{Appearance, Theme};

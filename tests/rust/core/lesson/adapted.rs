@@ -1,9 +1,8 @@
 //! The built-in lesson about other tasks: it keeps only the pages and the sentences that are true of them.
 
-use retryscope::lesson::{Lesson, full_text, starter, warnings};
-use retryscope::model::Scenario;
-use retryscope::model::Task;
-use retryscope_core::internal::circumstance::{Circumstance, CircumstanceKind};
+use retryscope::model::circumstance::{Circumstance, CircumstanceKind};
+use retryscope::model::{Scenario, Task};
+use retryscope_core::lesson::{Lesson, full_text, starter, warnings};
 use serde_json::{Value, json};
 
 const LOST_OPERATION: &str = "A hashed key also mistakes";

@@ -2,10 +2,10 @@
 
 use std::fs;
 
-use retryscope::challenge::Challenge;
-use retryscope::lesson::{Lesson, full_text, starter, warnings};
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Scenario, Task};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::challenge::Challenge;
+use retryscope_core::lesson::{Lesson, full_text, starter, warnings};
 use serde_json::{Value, json};
 
 use crate::core::schema::validates;

@@ -115,7 +115,7 @@ fn a_key_in_meta_is_shown_although_the_task_name_is_secret() {
     let headers = format!("{SESSION}authorization: Bearer made-up-value\r\n");
     exchange(&lab, &request("POST", "/mcp", &headers, &message.to_string())).expect("a response");
 
-    let story = lab.engine.inspect(|live, _| retryscope::report::story::text(live.trace()));
+    let story = lab.engine.inspect(|live, _| retryscope_core::report::story::text(live.trace()));
     assert!(story.contains("order-7") && !story.contains("made-up-value"), "{story}");
 }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 use std::{env, fs, thread};
 
-use retryscope_core::internal::recipe;
+use retryscope_core::recipe;
 use serde_json::Value;
 
 use super::{Policy, RESET, Run};

@@ -1,7 +1,7 @@
 //! The pictures of a talk about another task show that task's values, and show them alike.
 
-use retryscope::lesson::Lesson;
 use retryscope::model::Task;
+use retryscope_core::lesson::Lesson;
 use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::LessonState;
 

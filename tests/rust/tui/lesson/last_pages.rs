@@ -1,9 +1,9 @@
 //! The three pages that end the talk: no key at all, the recipe, and the summary.
 
-use retryscope::lesson::{Lesson, full_text};
 use retryscope::model::Task;
-use retryscope_core::internal::recipe;
-use retryscope_core::internal::what_if::WhatIfQuestion;
+use retryscope_core::lesson::{Lesson, full_text};
+use retryscope_core::recipe;
+use retryscope_core::what_if::WhatIfQuestion;
 use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::LessonState;
 use retryscope_screen::theme::Appearance;

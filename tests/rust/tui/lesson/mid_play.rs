@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use retryscope::lesson::Lesson;
+use retryscope_core::lesson::Lesson;
 use retryscope_screen::app::App;
 use retryscope_screen::frame::input::Medium;
 use retryscope_screen::lesson::state::LessonState;

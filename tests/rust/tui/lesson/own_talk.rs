@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use retryscope::challenge::Challenge;
-use retryscope::lesson::{Lesson, full_text, quizzes};
 use retryscope::model::{Scenario, Task};
-use retryscope_core::internal::lesson::quiz_about;
+use retryscope_core::challenge::Challenge;
+use retryscope_core::lesson::retelling::quiz_about;
+use retryscope_core::lesson::{Lesson, full_text, quizzes};
 use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::LessonState;
 use retryscope_screen::terminal::notes_window;
@@ -178,7 +178,7 @@ fn no_page_refunds_a_refund() {
     let mut all = full_text(&task);
 
     each_page(start(LessonState::new(Lesson::about(&task).expect("a lesson"))), |app| {
-        all += &retryscope::report::story::text(app.trace());
+        all += &retryscope_core::report::story::text(app.trace());
     });
 
     let repeated = r"(?i)refund(s|ed)? (a|a second|another|the|the only) refund|refunds? (\w+ ){0,2}refunded";
@@ -274,7 +274,7 @@ fn the_rewording_of_an_sms_is_visible_and_no_field_is_cut_to_a_stub() {
 fn the_changed_words_of_a_long_rewording_are_visible() {
     let opening = "Your parcel has left our warehouse in Rotterdam and will be delivered";
     let drift = serde_json::Map::from_iter([("body".to_owned(), format!("{opening} within a day").into())]);
-    let own = retryscope_core::internal::lesson::full_text_with_rewording(&sms(&format!("{opening} tomorrow")), &drift);
+    let own = retryscope_core::lesson::template::full_text_with_rewording(&sms(&format!("{opening} tomorrow")), &drift);
     let mut pages = 0;
     each_page(start(LessonState::new(Lesson::from_json(&own.text).expect("a lesson"))), |app| {
         if shows_reworded_retry(app) {

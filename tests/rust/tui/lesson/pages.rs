@@ -1,7 +1,7 @@
 //! Checks that hold for every page of the lesson.
 
-use retryscope::lesson::Lesson;
 use retryscope::model::Text;
+use retryscope_core::lesson::Lesson;
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::lesson::state::{LessonState, PageKind};
 

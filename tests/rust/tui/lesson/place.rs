@@ -1,7 +1,7 @@
 //! A speaker never loses the talk: the summary is the same however it is reached, and one key cannot quit.
 
-use retryscope::lesson::{Lesson, full_text};
 use retryscope::model::{Fault, Strategy, Task};
+use retryscope_core::lesson::{Lesson, full_text};
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::keys::ControlFlow;
 use retryscope_screen::lesson::state::{LessonState, PageKind};

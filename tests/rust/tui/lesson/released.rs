@@ -1,8 +1,7 @@
 //! Lessons that were written for earlier releases.
 
 use ratatui::style::Modifier;
-use retryscope::lesson::{Lesson, Pane};
-use retryscope_core::internal::lesson::has_progress_bar;
+use retryscope_core::lesson::{Lesson, Pane};
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::lesson::state::LessonState;
 use retryscope_screen::theme::Appearance;
@@ -84,7 +83,7 @@ fn a_released_lesson_keeps_its_progress_bar_and_the_code_above_its_run() {
     let talk = Lesson::from_json(&std::fs::read_to_string(file).expect("a fixture")).expect("a valid lesson");
     let mut app = start(LessonState::new(talk));
 
-    turn_until(&mut app, |lesson| has_progress_bar(lesson.staging()));
+    turn_until(&mut app, |lesson| lesson.staging().has_progress_bar);
     let shown = text(&paint(&app, (120, 40)));
     assert!(shown.contains("━◷━"), "{shown}");
 

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use retryscope::lesson::{Lesson, warnings};
+use retryscope_core::lesson::{Lesson, warnings};
 use retryscope_screen::app::App;
 use retryscope_screen::app::lesson_file::ReloadedLesson;
 use retryscope_screen::lesson::state::LessonState;

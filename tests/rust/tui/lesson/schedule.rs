@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use retryscope::lesson::Lesson;
 use retryscope::model::SimDuration;
-use retryscope_core::internal::lesson::chapter_duration;
+use retryscope_core::lesson::Lesson;
 use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::LessonState;
 use retryscope_screen::terminal::Program;
@@ -86,7 +85,7 @@ fn the_guide_has_the_schedule_of_the_lesson() {
         let mut planned: Vec<u64> = Vec::new();
         for (index, chapter) in talk.chapters.iter().enumerate().take(talk.main_chapters) {
             let first_beat = talk.beats.iter().position(|beat| beat.chapter == index).expect("a beat");
-            let ms = chapter_duration(&talk.beats[first_beat].staging).map(SimDuration::as_ms).expect("a duration");
+            let ms = talk.beats[first_beat].staging.chapter_duration.map(SimDuration::as_ms).expect("a duration");
             if rows.iter().any(|row| row[1] == &*chapter.title) {
                 planned.push(0);
             }

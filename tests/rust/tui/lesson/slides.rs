@@ -3,7 +3,7 @@
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::style::Color;
 use regex_lite::Regex;
-use retryscope_core::internal::recipe;
+use retryscope_core::recipe;
 use retryscope_screen::app::App;
 use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};

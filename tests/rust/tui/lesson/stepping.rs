@@ -475,7 +475,7 @@ fn only_the_digit_of_the_offered_fix_plays_its_run() {
 
 #[test]
 fn the_first_question_of_a_quiz_is_timed_from_its_appearance() {
-    let quiz = retryscope::lesson::Lesson::from_json(retryscope::lesson::quizzes()[0]).unwrap();
+    let quiz = retryscope_core::lesson::Lesson::from_json(retryscope_core::lesson::quizzes()[0]).unwrap();
     let mut app = start(retryscope_screen::lesson::state::LessonState::quiz(quiz));
     app.enable_animation();
     // The event loop reports only the time that the app has asked for.

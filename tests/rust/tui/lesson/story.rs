@@ -1,9 +1,9 @@
 //! The story of the built-in lesson: what each page shows and hides.
 
-use retryscope::lesson::{Lesson, Slide, quizzes};
 use retryscope::model::strategy::KeySource;
 use retryscope::model::{Contract, Fault, Scenario, Strategy};
-use retryscope_core::internal::lesson::fold_statement;
+use retryscope_core::lesson::folding::fold_statement;
+use retryscope_core::lesson::{Lesson, Slide, quizzes};
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::explain::code::Change;
 use retryscope_screen::lesson::state::LessonState;

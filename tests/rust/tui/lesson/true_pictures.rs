@@ -2,7 +2,7 @@
 
 use ratatui::style::Modifier;
 use regex_lite::Regex;
-use retryscope::lesson::full_text;
+use retryscope_core::lesson::full_text;
 use retryscope_screen::frame::input::Medium;
 use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};

@@ -2,13 +2,14 @@
 
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
-use retryscope::advise::{Advice, Question, default_scenario};
 use retryscope::model::by_name::Preset as _;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Contract, Fault, SimDuration};
 use retryscope::search::fix::NEVER;
-use retryscope_core::internal::advise::{all_questions, answer_text_in, is_relevant, service_title, spec_with_answers};
-use retryscope_core::internal::recipe::fix::Changes;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::advise::questionnaire::{all_questions, answer_text_in, is_relevant, spec_with_answers};
+use retryscope_core::advise::ticket::service_title;
+use retryscope_core::advise::{Advice, Question, default_scenario};
+use retryscope_core::recipe::fix::Changes;
 use retryscope_screen::app::seat::SeatTemplate;
 use retryscope_screen::screens::challenges::state::Challenges;
 use serde_json::json;

@@ -1,8 +1,7 @@
 //! Each kind of message has one name on every screen.
 
 use retryscope::model::Scenario;
-use retryscope::trace::{Refusal, Response};
-use retryscope_core::internal::names;
+use retryscope::trace::{Refusal, Response, names};
 use serde_json::{Value, json};
 
 use super::Stage;
@@ -31,7 +30,7 @@ fn only_a_rejected_key_or_argument_is_called_refused() {
     for (scenario, response) in unrefused() {
         let name = names::of_response(response).long;
         let mut app = at_end(&scenario);
-        let story = retryscope::report::story::text(app.trace());
+        let story = retryscope_core::report::story::text(app.trace());
         let events: Vec<&str> = story.lines().filter(|line| line.starts_with("00:")).collect();
         assert!(!events.is_empty() && events.iter().all(|line| !line.contains("refuse")), "{story}");
         // The code and the fix of the pinned key say what to do about a refusal.

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use retryscope::model::{AgentId, SimDuration};
 use retryscope::trace::{EventKind, Message, Payload, Report, Response, Trace};
-use retryscope_core::internal::what_if::WhatIfQuestion;
+use retryscope_core::what_if::WhatIfQuestion;
 use retryscope_screen::app::App;
 
 use super::questions::answer;

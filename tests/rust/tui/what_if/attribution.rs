@@ -1,9 +1,9 @@
 //! Why and What if attribute each request to whoever caused it.
 
 use proptest::prelude::*;
+use retryscope::model::spec::RunSpec;
+use retryscope::trace::steps::{self, StepKind};
 use retryscope::trace::{EventKind, Message, Payload, Trace};
-use retryscope_core::internal::spec::RunSpec;
-use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_screen::screens::why::state::Why;
 use serde_json::json;
 

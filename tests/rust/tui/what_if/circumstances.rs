@@ -1,11 +1,11 @@
 //! Circumstances stay in force when the strategy or the fault changes.
 
 use insta::assert_snapshot;
+use retryscope::model::circumstance::CircumstanceKind;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::strategy::KeySource;
 use retryscope::model::{Scenario, Strategy, Text};
 use retryscope::trace::{EventKind, Trace};
-use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::PageKind;
 use retryscope_screen::theme::Appearance;

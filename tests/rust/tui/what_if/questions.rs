@@ -4,10 +4,10 @@ use std::fmt::Write as _;
 
 use insta::assert_snapshot;
 use proptest::prelude::*;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::strategy::KeySource;
 use retryscope::model::{Fault, Scenario, Strategy, Time, gallery};
 use retryscope::trace::{Report, Trace};
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::lesson::state::PageKind;
 use retryscope_screen::theme::Appearance;

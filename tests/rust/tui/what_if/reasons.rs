@@ -1,12 +1,12 @@
 //! A reason credits a key, a retry or a restart only if the run without it ends otherwise.
 
 use proptest::prelude::*;
+use retryscope::model::circumstance::CircumstanceKind;
 use retryscope::model::contract::Keys;
 use retryscope::model::strategy::Attempts;
 use retryscope::model::{AgentId, Scenario};
+use retryscope::trace::steps::{self, StepKind};
 use retryscope::trace::{EventKind, Trace};
-use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::steps::{self, StepKind};
 use retryscope_screen::app::App;
 use retryscope_screen::theme::Appearance;
 

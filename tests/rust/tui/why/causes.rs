@@ -9,10 +9,10 @@ use proptest::prelude::*;
 use proptest::strategy::Strategy as _;
 use regex_lite::Regex;
 use retryscope::model::fault::{MessageDelivery, RequestDelivery, ServiceOutcome};
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Fault, Scenario, Strategy, gallery};
+use retryscope::search::assumption::{self, AssumptionKind};
 use retryscope::trace::{EventKind, Message, Payload, Refusal, Response, Trace};
-use retryscope_core::internal::assumption::{self, AssumptionKind};
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::app::App;
 use retryscope_screen::screens::why::state::Why;
 

@@ -3,13 +3,13 @@
 use proptest::prelude::*;
 use proptest::strategy::Strategy as _;
 use retryscope::model::by_name::Preset as _;
+use retryscope::model::circumstance::Circumstance;
 use retryscope::model::fault::RequestDelivery;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::text::capital;
 use retryscope::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, gallery};
 use retryscope::trace::{Event, EventKind, OutcomeKind, Refusal};
-use retryscope_core::internal::circumstance::Circumstance;
-use retryscope_core::internal::recipe::fix::{self, Changes, StepRole};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::recipe::fix::{self, Changes, StepRole};
 use serde_json::{Value, json};
 
 use super::generated::{self, finished_run};

@@ -4,10 +4,10 @@
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
 use retryscope::model::by_name::Preset;
+use retryscope::model::circumstance::CircumstanceKind;
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Contract, Fault, Strategy};
 use retryscope::trace::Trace;
-use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::LessonState;
 use retryscope_screen::theme::Appearance;

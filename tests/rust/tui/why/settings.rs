@@ -8,10 +8,11 @@ use proptest::sample::select;
 use proptest::strategy::{Strategy, ValueTree as _};
 use proptest::test_runner::TestRunner;
 use retryscope::model::Text;
-use retryscope::report::check::CheckResult;
+use retryscope::model::spec::RunSpec;
 use retryscope::trace::{OutcomeKind, Trace};
-use retryscope_core::internal::report::{ReportLength, check_advice};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::report;
+use retryscope_core::report::check::CheckResult;
+use retryscope_core::report::outline::ReportLength;
 use retryscope_screen::screens::why::state::Why;
 use serde_json::{Value, json};
 
@@ -75,7 +76,7 @@ fn causes(run: &Trace) -> String {
 /// The lines in which `check` blames a setting or states a harm.
 fn blame(run: Trace) -> String {
     let checked = [CheckResult::of(Text::new("file"), run, true)];
-    let advice = check_advice(&checked, ReportLength::Short { other_lines: 0 }).unwrap();
+    let advice = report::check::advice(&checked, ReportLength::Short { other_lines: 0 }).unwrap();
     advice.lines().skip(1).take_while(|line| !line.is_empty() && !line.starts_with("Setup: ")).collect()
 }
 

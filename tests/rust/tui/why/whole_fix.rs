@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use retryscope::model::SimDuration;
+use retryscope::model::spec::RunSpec;
 use retryscope::trace::Trace;
-use retryscope_core::internal::recipe::fix::{self, Changes, StepRole};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::recipe::fix::{self, Changes, StepRole};
 use retryscope_screen::screens::why::state::Why;
 use serde_json::{Value, json};
 

@@ -12,10 +12,10 @@
 //! if refused: return "unknown: escalate"
 //! ```
 
-use retryscope_core::internal::names::{MessageNames, RATE_LIMITED, REFUSED, RESET};
-use retryscope_core::internal::spec::PinOptions;
 use retryscope_core::model::Strategy;
+use retryscope_core::model::spec::PinOptions;
 use retryscope_core::model::strategy::{Reaction, Verify};
+use retryscope_core::trace::names::{MessageNames, RATE_LIMITED, REFUSED, RESET};
 
 use super::{HarnessLineId, after_last_attempt, any_of, code_for, exit_line, results_leading_to, single_name};
 

@@ -8,9 +8,9 @@
 //! second operation has the same arguments, that line wrongly skips it. The highlight then ends on that line, although
 //! it was the second agent that executed it.
 
-use retryscope_core::internal::steps::{self, RecordState, StepKind, call_ended_unsent};
 use retryscope_core::model::strategy::Reaction;
 use retryscope_core::model::{AgentId, Strategy, Time};
+use retryscope_core::trace::steps::{self, RecordState, StepKind, call_ended_unsent};
 use retryscope_core::trace::world::{Activity, AttemptEnd, LookupEnd};
 use retryscope_core::trace::{Action, ActionSubject, EventKind, Refusal, Report, Response, Snapshot, Trace};
 

@@ -14,11 +14,11 @@
 //! return "unknown: escalate"                   Exhausted
 //! ```
 
-use retryscope_core::internal::circumstance::{CircumstanceKind, Rewording};
-use retryscope_core::internal::spec::{PinOptions, RunSpec};
-use retryscope_core::internal::steps::wait_before_resend;
+use retryscope_core::model::circumstance::{CircumstanceKind, Rewording};
+use retryscope_core::model::spec::{PinOptions, RunSpec};
 use retryscope_core::model::strategy::Reaction;
 use retryscope_core::model::text::{fit, truncated_name};
+use retryscope_core::sim::record::wait_before_resend;
 
 use super::{HarnessLineId, after_last_attempt, code_for};
 

@@ -3,9 +3,9 @@
 //!
 //! The [parent module](super) has the rules for these functions.
 
-use retryscope_core::internal::steps::StepKind;
-use retryscope_core::internal::what_if::has_restart;
 use retryscope_core::model::AgentId;
+use retryscope_core::trace::steps::StepKind;
+use retryscope_core::what_if::has_restart;
 
 use crate::explain::causes::initiator::RetryInitiator;
 use crate::explain::what_if::facts::RunFacts;

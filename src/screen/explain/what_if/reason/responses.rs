@@ -2,11 +2,10 @@
 //!
 //! The [parent module](super) has the rules for these functions.
 
-use retryscope_core::internal::names;
-use retryscope_core::internal::steps::StepKind;
-use retryscope_core::internal::what_if::has_restart;
 use retryscope_core::model::AgentId;
-use retryscope_core::trace::{EventKind, OutcomeKind, Report, Response};
+use retryscope_core::trace::steps::StepKind;
+use retryscope_core::trace::{EventKind, OutcomeKind, Report, Response, names};
+use retryscope_core::what_if::has_restart;
 
 use crate::explain::causes::initiator::RetryInitiator;
 use crate::explain::what_if::facts::RunFacts;

@@ -5,7 +5,7 @@
 //!
 //! The [parent module](super) has the rules for these functions.
 
-use retryscope_core::internal::steps::StepKind;
+use retryscope_core::trace::steps::StepKind;
 
 use crate::explain::what_if::facts::RunFacts;
 

@@ -4,10 +4,10 @@
 //! the run would become invalid, the answer contradicts the others, and is refused.
 
 use retryscope_core::advise;
-use retryscope_core::internal::advise::{
+use retryscope_core::advise::questionnaire::{
     answer_index_in, default_task, is_relevant, questions_on_screen, retention_answer, spec_with_answers,
 };
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::spec::RunSpec;
 
 use super::{AdviceState, RetentionStatus};
 use crate::keys::step::{StepDirection, wrapping_step};

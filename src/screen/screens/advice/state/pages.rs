@@ -5,7 +5,7 @@
 //! that the service keeps keys forever. That is rarely true, and could make an unsafe client look safe. So in that
 //! case, the question on key retention is asked first.
 
-use retryscope_core::internal::advise::RETENTION;
+use retryscope_core::advise::questionnaire::RETENTION;
 use retryscope_core::model::Contract;
 use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::contract::Retention;

@@ -10,9 +10,10 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use retryscope_core::advise::limits::describe_refusal;
+use retryscope_core::advise::ticket::Ticket;
 use retryscope_core::advise::{Advice, TOO_LONG};
-use retryscope_core::internal::advise::{Ticket, describe_refusal};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::spec::RunSpec;
 
 use super::{AdviceState, Assessment, OwnAdvice, Page};
 use crate::runs::task::{Spawner, Task};

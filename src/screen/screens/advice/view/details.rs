@@ -16,7 +16,7 @@ use std::ops::Range;
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::text::Line;
-use retryscope_core::internal::advise::{Ticket, TicketLine, TicketVerdict};
+use retryscope_core::advise::ticket::{Ticket, TicketLine, TicketVerdict};
 
 use super::{COLUMNS_MAX, client_lines, draw_prompt, wrap_sentence};
 use crate::frame::annotations::AnnouncementTopic;

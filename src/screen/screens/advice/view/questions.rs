@@ -14,8 +14,9 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use retryscope_core::advise::questionnaire::{RETENTION, answer_index_in, answer_text_in};
+use retryscope_core::advise::ticket::service_title;
 use retryscope_core::advise::{Question, without_fault_or_expectations};
-use retryscope_core::internal::advise::{RETENTION, answer_index_in, answer_text_in, service_title};
 use retryscope_core::model::Contract;
 use retryscope_core::model::by_name::Preset as _;
 use retryscope_core::model::text::width;

@@ -2,10 +2,11 @@
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use retryscope_core::internal::lesson::{self, Step};
-use retryscope_core::internal::recipe;
 use retryscope_core::lesson::Code;
+use retryscope_core::lesson::outline::code_outline;
+use retryscope_core::lesson::staging::Step;
 use retryscope_core::model::Task;
+use retryscope_core::recipe;
 
 use crate::explain::code::{CodeLine, CodeView};
 use crate::frame::chrome;
@@ -42,14 +43,14 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, st
 /// The code of the lesson's recipe page, and its numbered steps. On a phone, long lines wrap, so the line number of
 /// each step moves down by the rows that were added above it.
 fn wrapped_code(task: &Task, columns: u16) -> (CodeView, Vec<Step>) {
-    let source = recipe::code_outline();
+    let source = code_outline();
     let mut code = CodeView::from_lesson_listing(source);
     if *task != Task::default() {
         for line in &mut code.lines {
             line.text = line.text.replace(EXAMPLE_ID, &task.id);
         }
     }
-    let mut steps = lesson::code_steps(&Code::Own(source.clone())).to_vec();
+    let mut steps = Code::Own(source.clone()).steps().to_vec();
     if columns >= DESKTOP_COLUMNS_MIN {
         return (code, steps);
     }

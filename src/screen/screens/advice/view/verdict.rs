@@ -12,7 +12,7 @@
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect, Size};
 use ratatui::text::Line;
-use retryscope_core::internal::advise::{Ticket, TicketLine, TicketVerdict};
+use retryscope_core::advise::ticket::{Ticket, TicketLine, TicketVerdict};
 
 use super::{client_lines, draw_prompt, wrap_sentence};
 use crate::frame::annotations::AnnouncementTopic;

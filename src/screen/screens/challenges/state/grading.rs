@@ -13,9 +13,10 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use retryscope_core::challenge::judge::GradedSubmission;
+use retryscope_core::challenge::monitor::SearchMonitor;
 use retryscope_core::challenge::{Challenge, Kind};
-use retryscope_core::internal::challenge::{GradedSubmission, SearchMonitor};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::spec::RunSpec;
 
 use crate::runs::task::{AnyTask as _, Spawner, Task};
 

@@ -15,9 +15,10 @@
 //! Each grade ends up in `record_grade`. Whether a win is [optimal](super) depends on the par, which another background
 //! search finds.
 
+use retryscope_core::challenge::game::Game;
+use retryscope_core::challenge::trick::Trick;
 use retryscope_core::challenge::{Challenge, Grade, Kind};
-use retryscope_core::internal::challenge::{Game, Trick};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::trace::Trace;
 
 use super::grading::Grading;

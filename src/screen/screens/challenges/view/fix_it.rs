@@ -20,8 +20,8 @@ use ratatui::layout::Constraint::{Fill, Length};
 use ratatui::layout::{Layout, Rect};
 use ratatui::text::Line;
 use retryscope_core::challenge::Grade;
-use retryscope_core::internal::recipe;
 use retryscope_core::model::text::width;
+use retryscope_core::recipe;
 use retryscope_core::trace::Snapshot;
 
 use super::messages;

@@ -8,7 +8,7 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 use retryscope_core::challenge::{Challenge, Kind, facts};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::strategy::KeySource;
 
 use super::{fix_it, messages};

@@ -8,7 +8,7 @@
 //!
 //! Compare can also show one strategy under several faults: `This strategy goes wrong under lost-ack and redelivery.`
 
-use retryscope_core::internal::judgement::{self, Judgement};
+use retryscope_core::judgement::{self, Judgement};
 use retryscope_core::model::Fault;
 use retryscope_core::model::text::capital;
 use retryscope_core::search::fix::is_unsafe;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::by_name::Preset as _;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Contract, Fault, Strategy};
 use serde_json::{Map, Value, json};
 

@@ -3,8 +3,8 @@
 //! The schema offers both fields for every strategy, so this module corrects the editor's rows and its
 //! [document](super::document).
 
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::Scenario;
+use retryscope_core::model::spec::RunSpec;
 use serde_json::{Value, json};
 
 use super::form::{Row, RowKind, yes_or_no};

@@ -16,7 +16,7 @@ use ratatui::Frame;
 use ratatui::layout::Constraint::{Fill, Length, Max, Min};
 use ratatui::layout::{Layout, Rect};
 use ratatui::text::Line;
-use retryscope_core::internal::challenge::Game;
+use retryscope_core::challenge::game::Game;
 use retryscope_core::model::Text;
 use retryscope_core::model::text::width;
 

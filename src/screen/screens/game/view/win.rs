@@ -14,9 +14,9 @@
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Margin, Rect};
 use ratatui::text::Line;
-use retryscope_core::internal::recipe::fix::StepRole;
 use retryscope_core::model::Text;
 use retryscope_core::model::number::counted;
+use retryscope_core::recipe::fix::StepRole;
 
 use super::button_rows::ButtonRows;
 use super::{GameInput, HEIGHT_MIN_FOR_GAPS};

@@ -3,13 +3,15 @@
 //! A win lists the player's [`moves`], the [`cause`] of the outcome, and the [`remedy`] that would have prevented it.
 //! After a defeat, [`near_miss`] says how close the player came.
 
-use retryscope_core::internal::challenge::{DeadlineKind, Game, Move, PlayedMove, Trick, deadlines_at};
-use retryscope_core::internal::circumstance::CircumstanceKind;
-use retryscope_core::internal::recipe;
-use retryscope_core::internal::recipe::fix::{RunFix, StepRole};
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::challenge::game::deadlines::{DeadlineKind, deadlines_at};
+use retryscope_core::challenge::game::{Game, Move, PlayedMove};
+use retryscope_core::challenge::trick::Trick;
+use retryscope_core::model::circumstance::CircumstanceKind;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::text::capital;
 use retryscope_core::model::{AgentId, SimDuration, Time};
+use retryscope_core::recipe;
+use retryscope_core::recipe::fix::{RunFix, StepRole};
 use retryscope_core::trace::event::any_event;
 use retryscope_core::trace::{ChargeId, Event, EventKind, MessageId, Refusal, Snapshot, Trace};
 

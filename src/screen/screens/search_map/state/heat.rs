@@ -11,9 +11,9 @@
 mod axis;
 
 use ratatui::layout::{Rect, Size};
-use retryscope_core::internal::caveat;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::judgement::caveat;
 use retryscope_core::model::Scenario;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::search::map::{Axis, Map, PARAMETERS, Parameter};
 use retryscope_core::trace::OutcomeKind;
 

@@ -7,9 +7,9 @@
 use std::ops::RangeInclusive;
 use std::sync::{Arc, OnceLock};
 
-use retryscope_core::internal::assumption::Assumptions;
-use retryscope_core::internal::spec::RunSpec;
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::search::explore::Findings;
+use retryscope_core::search::safety::assumed::Assumptions;
 use retryscope_core::search::safety::{ExtraRuns, Failure};
 use retryscope_core::search::{Bounds, Forbid};
 use retryscope_core::trace::OutcomeKind;

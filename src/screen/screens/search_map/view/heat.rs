@@ -19,7 +19,7 @@ mod plot;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::caveat;
+use retryscope_core::judgement::caveat;
 use retryscope_core::model::number::counted;
 use retryscope_core::search::map::{self, Map};
 use retryscope_core::trace::{OutcomeKind, Trace};

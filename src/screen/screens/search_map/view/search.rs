@@ -22,13 +22,12 @@ mod verdict;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::assumption::crash_hint;
-use retryscope_core::internal::coverage;
 use retryscope_core::model::number::{counted, thousands};
 use retryscope_core::model::text::{width, wrap};
-use retryscope_core::search::Bounds;
 use retryscope_core::search::explore::Findings;
 use retryscope_core::search::safety::ExtraRuns;
+use retryscope_core::search::safety::assumed::crash_hint;
+use retryscope_core::search::{Bounds, coverage};
 use retryscope_core::trace::OutcomeKind;
 
 use crate::explain::wording;

@@ -16,9 +16,9 @@ mod outcome;
 use outcome::Outcome;
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use retryscope_core::internal::{caveat, names};
+use retryscope_core::judgement::caveat;
 use retryscope_core::model::Effect;
-use retryscope_core::trace::{OutcomeKind, Trace};
+use retryscope_core::trace::{OutcomeKind, Trace, names};
 
 use crate::lesson::input::PageInput;
 use crate::runs::grid::Cell;

@@ -11,9 +11,9 @@
 //! lines stay.
 
 use ratatui::text::Line;
-use retryscope_core::internal::recipe;
 use retryscope_core::model::Fault;
 use retryscope_core::model::contract::StoredOutcomes;
+use retryscope_core::recipe;
 use retryscope_core::sim::details::{key_reuse, sources};
 use retryscope_core::trace::OutcomeKind;
 

@@ -15,7 +15,7 @@
 //!
 //! A lesson page can also show the table. The lesson then supplies the headline, and may add sentences of its own.
 
-use retryscope_core::internal::caveat::{self, Caveat};
+use retryscope_core::judgement::caveat::{self, Caveat};
 use retryscope_core::model::{Fault, Text};
 use retryscope_core::search::explore::Counts;
 use retryscope_core::trace::OutcomeKind;

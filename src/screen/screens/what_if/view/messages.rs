@@ -11,10 +11,10 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::what_if::delay_in;
-use retryscope_core::internal::{caveat, names};
+use retryscope_core::judgement::caveat;
 use retryscope_core::sim::alternatives::Alternative;
-use retryscope_core::trace::{Report, Tally, Trace};
+use retryscope_core::sim::alternatives::delay::delay_in;
+use retryscope_core::trace::{Report, Tally, Trace, names};
 
 use super::draw_runs;
 use crate::explain::wording;

@@ -16,9 +16,9 @@ use std::ops::Range;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use retryscope_core::internal::what_if::{NoRunReason, WhatIfQuestion};
 use retryscope_core::model::text::width;
 use retryscope_core::trace::Trace;
+use retryscope_core::what_if::{NoRunReason, WhatIfQuestion};
 
 use super::draw_runs;
 use crate::explain::what_if::answer::{self, RunEnding};

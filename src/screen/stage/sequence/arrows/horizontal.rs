@@ -14,9 +14,8 @@ mod segment;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use retryscope_core::internal::names;
 use retryscope_core::lesson::Pane;
-use retryscope_core::trace::{Message, MessageId, Payload};
+use retryscope_core::trace::{Message, MessageId, Payload, names};
 
 use super::starts_crossing_at;
 use crate::stage::sequence::Stage;

@@ -22,12 +22,11 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use calls::CallState;
-use retryscope_core::internal::steps;
 use retryscope_core::model::{AgentId, SimDuration, Time};
 use retryscope_core::trace::event::any_event;
 use retryscope_core::trace::world::Charge;
 use retryscope_core::trace::{
-    Event, EventKind, Message, MessageId, Payload, Report, Response, Snapshot, Trace, snapshot,
+    Event, EventKind, Message, MessageId, Payload, Report, Response, Snapshot, Trace, snapshot, steps,
 };
 use rows::RowsBuilder;
 

@@ -4,8 +4,8 @@
 //! `$49.00`. The other is its *main value*, which is the most important of the remaining values, here `acme`. An effect
 //! may lack either.
 
-use retryscope_core::internal::DisplayedArgument;
 use retryscope_core::model::Effect;
+use retryscope_core::model::effect::argument::DisplayedArgument;
 use retryscope_core::model::task::Args;
 use retryscope_core::model::text::width;
 

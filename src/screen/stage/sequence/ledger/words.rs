@@ -3,10 +3,10 @@
 //! Each text is a [`Label`], which defines *forms* and *ranks*. A key is drawn as a
 //! [chip](crate::stage::sequence::keys).
 
-use retryscope_core::internal::names::{self, SERVER_ERROR};
 use retryscope_core::model::contract::StoredOutcomes;
 use retryscope_core::model::number::counted;
 use retryscope_core::model::{AgentId, SimDuration};
+use retryscope_core::trace::names::{self, SERVER_ERROR};
 use retryscope_core::trace::{ChargeId, EventKind, Expiry, MessageId, Payload};
 
 use super::SEEN_BEFORE_COLUMNS;

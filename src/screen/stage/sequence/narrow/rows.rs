@@ -14,8 +14,7 @@ use std::ops::Range;
 
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
-use retryscope_core::internal::names;
-use retryscope_core::trace::Message;
+use retryscope_core::trace::{Message, names};
 
 use super::words::AgentSide;
 use crate::stage::scene::Scene;

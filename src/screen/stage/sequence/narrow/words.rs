@@ -11,12 +11,11 @@
 
 use std::cmp::Reverse;
 
-use retryscope_core::internal::names::{self, SERVER_ERROR};
-use retryscope_core::internal::steps;
 use retryscope_core::model::text::width;
 use retryscope_core::model::{AgentId, Time};
 use retryscope_core::trace::event::any_event;
-use retryscope_core::trace::{EventKind, Key, Message, Payload, Report, Response};
+use retryscope_core::trace::names::{self, SERVER_ERROR};
+use retryscope_core::trace::{EventKind, Key, Message, Payload, Report, Response, steps};
 
 use crate::stage::sequence::Stage;
 use crate::stage::sequence::agent::repeated_turn_words;

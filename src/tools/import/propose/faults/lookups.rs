@@ -4,8 +4,8 @@
 //! `GET /orders` finds nothing at 6 s, and the client retries. That lookup gets a
 //! *lag*, which makes it see the orders as they were before the first call. The log's times are nanoseconds.
 
-use retryscope_core::internal::spec::RunSpec;
 use retryscope_core::model::fault::{self, LookupFault, LookupOutcome, MessageDelivery};
+use retryscope_core::model::spec::RunSpec;
 use retryscope_core::model::{Fault, Scenario, SimDuration};
 use retryscope_core::trace::{EventKind, Payload, Report};
 

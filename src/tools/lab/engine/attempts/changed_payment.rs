@@ -7,8 +7,8 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use retryscope_core::internal::argument_names::identifies_payment;
 use retryscope_core::model::json::unquoted_text;
+use retryscope_core::model::wording::names::identifies_payment;
 use retryscope_core::sim::live::Live;
 
 use super::RecentAttempts;

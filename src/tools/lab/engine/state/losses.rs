@@ -11,7 +11,7 @@
 //! 3. The server sends the headers, and a *cutter* stops it in the middle of the body.
 
 use hyper::StatusCode;
-use retryscope_core::internal::live::{fail_at_gateway, lost_response};
+use retryscope_core::sim::live::input::{fail_at_gateway, lost_response};
 use retryscope_core::trace::Response;
 
 use super::EngineState;

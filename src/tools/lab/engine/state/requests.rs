@@ -11,9 +11,9 @@
 //!
 //! Steps 2 and 3 use the lab's own `Ledger`, which tracks the calls and their tasks as well as the effects.
 
-use retryscope_core::internal::live::declare_next_write;
 use retryscope_core::model::AgentId;
 use retryscope_core::sim::live::Full;
+use retryscope_core::sim::live::overwrites::declare_next_write;
 
 use super::EngineState;
 use super::waiter::{Responder, Waiter};

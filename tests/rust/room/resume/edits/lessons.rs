@@ -2,7 +2,7 @@
 
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::TestRng;
-use retryscope::lesson;
+use retryscope_core::lesson;
 use retryscope_screen::lesson::state::LessonState;
 use serde_json::{Value, json};
 

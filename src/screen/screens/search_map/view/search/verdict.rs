@@ -16,12 +16,13 @@
 //! | Fails on a witness | The headline |
 //! | Passes, as a search for a duplicate does if nothing is charged | A warning |
 
-use retryscope_core::internal::assumption::{describe_harm, if_clause_suffix};
-use retryscope_core::internal::coverage;
 use retryscope_core::model::number::{counted, thousands};
 use retryscope_core::model::text::capital;
+use retryscope_core::search::assumption::if_clause_suffix;
+use retryscope_core::search::coverage;
 use retryscope_core::search::explore::Findings;
 use retryscope_core::search::fix::is_wrong;
+use retryscope_core::search::safety::assumed::describe_harm;
 use retryscope_core::search::safety::{Failure, Trigger};
 use retryscope_core::trace::OutcomeKind;
 

@@ -13,11 +13,10 @@
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::text::Line;
-use retryscope_core::internal::names;
 use retryscope_core::model::text::width;
 use retryscope_core::model::{Effect, Time};
 use retryscope_core::trace::world::Activity;
-use retryscope_core::trace::{OutcomeKind, Report, Snapshot, Trace};
+use retryscope_core::trace::{OutcomeKind, Report, Snapshot, Trace, names};
 
 use super::{TEXT_COLUMNS_MIN, count_label, effect_for_cell, joined_counts};
 use crate::lesson::input::PageInput;

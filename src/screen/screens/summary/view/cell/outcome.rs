@@ -12,10 +12,9 @@
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use retryscope_core::internal::caveat::Caveat;
-use retryscope_core::internal::names;
-use retryscope_core::internal::outcome::outcome_words;
-use retryscope_core::trace::{OutcomeKind, Tally, Trace};
+use retryscope_core::judgement::caveat::Caveat;
+use retryscope_core::model::kind::words::outcome_words;
+use retryscope_core::trace::{OutcomeKind, Tally, Trace, names};
 
 use super::{TEXT_COLUMNS_MIN, count_label, effect_for_cell, joined_counts};
 use crate::lesson::input::PageInput;

@@ -7,7 +7,7 @@
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use retryscope_core::internal::fault::summary_descriptions;
+use retryscope_core::model::fault::presets::summary_descriptions;
 use retryscope_core::trace::OutcomeKind;
 
 use super::{COLUMN_WIDTH_MIN, FAULT_NAMES_WIDTH_MIN, SummaryTable};

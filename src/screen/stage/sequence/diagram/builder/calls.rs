@@ -7,8 +7,8 @@
 //! How a call is drawn also depends on whether the harness sends it. So a new call gets no rows at first. It is
 //! *pending* until the harness acts, and the code that draws that action then takes the call.
 
-use retryscope_core::internal::steps::{self, HarnessStep, RecordState, StepKind};
 use retryscope_core::model::{AgentId, ArgsId, Time};
+use retryscope_core::trace::steps::{self, HarnessStep, RecordState, StepKind};
 use retryscope_core::trace::{ChargeId, Response};
 
 use super::DiagramBuilder;
