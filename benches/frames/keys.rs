@@ -78,7 +78,7 @@ fn assert_responds(name: &str, opening: &str, key: &str) {
     for keys in [opening, key].into_iter().filter(|keys| !keys.is_empty()) {
         let before = Picture::of(&app, (80, 24)).text();
         press(&mut app, keys);
-        let is_unbound = matches!(app.status_message(), Some(StatusMessage::Elsewhere(_)));
+        let is_unbound = matches!(app.status_message(), Some(StatusMessage::KeyBar(_)));
         assert!(!is_unbound && Picture::of(&app, (80, 24)).text() != before, "{name}: {keys:?} does nothing");
     }
 }

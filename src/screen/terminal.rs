@@ -68,7 +68,7 @@ pub trait Program {
     fn paste(&mut self, _text: &str) {}
 
     /// The display settings, which the event loop adapts to the terminal's background and character support.
-    fn look(&mut self) -> &mut Appearance;
+    fn appearance_mut(&mut self) -> &mut Appearance;
 
     /// Receives the drawable size in cells, at start-up and after each resize.
     fn resized(&mut self, _size: Size) {}

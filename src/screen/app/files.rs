@@ -18,14 +18,14 @@ impl App {
 
     /// Whether the last saved version of the scenario file is invalid.
     pub const fn is_file_invalid(&self) -> bool {
-        self.file_is_wrong
+        self.is_file_invalid
     }
 
     pub fn reload_spec(&mut self, spec: Result<RunSpec, String>) {
         let spec = match spec {
             Ok(spec) => spec,
             Err(error) => {
-                self.file_is_wrong = true;
+                self.is_file_invalid = true;
                 self.show_problem(format!("Not shown: {error}"));
                 return;
             }
@@ -34,7 +34,7 @@ impl App {
         let clock_time = self.clock_time();
 
         let result = self.show_reloaded_run(spec);
-        self.file_is_wrong = result.is_err();
+        self.is_file_invalid = result.is_err();
         match result {
             Ok(()) => self.clear_message(),
             Err(problem) => self.show_problem(problem),
@@ -48,7 +48,7 @@ impl App {
 
         match &self.places.top().state {
             // Leave the error message on screen.
-            ScreenState::Editor(_) if self.file_is_wrong => {}
+            ScreenState::Editor(_) if self.is_file_invalid => {}
             ScreenState::Editor(_) => self.show_in_caption("Reloaded the saved file. Press u to undo."),
             ScreenState::Compare(comparison) => self.prepare_comparison(comparison.by),
             ScreenState::Why(_) | ScreenState::WhatIf(_) => {

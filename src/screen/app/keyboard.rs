@@ -51,7 +51,7 @@ pub(super) enum CommandSource {
     },
     Click,
     /// A method call, instead of a key press or a click.
-    Library,
+    Program,
 }
 
 impl CommandSource {

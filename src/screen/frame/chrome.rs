@@ -159,7 +159,7 @@ fn title_body_and_footer_areas(area: Rect, input: &ViewInput<'_>) -> [Rect; 3] {
 /// | `Problem`, an error, or `News`, a confirmation | The caption | The key bar |
 fn footer_message(input: &ViewInput<'_>, area: Rect) -> Vec<Line<'static>> {
     let (role, text) = match input.message {
-        Some(StatusMessage::Elsewhere(text)) => (StyleRole::WARNING, text),
+        Some(StatusMessage::KeyBar(text)) => (StyleRole::WARNING, text),
         Some(StatusMessage::Problem(text)) if !input.has_caption => (StyleRole::Bad, text),
         Some(StatusMessage::News(text)) if !input.has_caption => (StyleRole::Title, text),
         _ => return Vec::new(),
@@ -173,7 +173,7 @@ pub(crate) fn message_in_caption(input: &ViewInput<'_>, columns: usize, rows: us
     let (role, text) = match input.message? {
         StatusMessage::Problem(problem) => (StyleRole::Bad, problem),
         StatusMessage::News(news) => (StyleRole::Title, news),
-        StatusMessage::Elsewhere(_) => return None,
+        StatusMessage::KeyBar(_) => return None,
     };
     Some(styled(input.appearance, role, wrap_to_rows(input.appearance, text, columns, rows)).collect())
 }

@@ -194,19 +194,19 @@ pub enum StatusMessage {
     Problem(String),
     /// A confirmation. It replaces the caption.
     News(String),
-    /// A hint about the key that was just pressed. It replaces the key bar. The name is released, and cannot change.
-    Elsewhere(String),
+    /// A hint about the key that was just pressed. It replaces the key bar.
+    KeyBar(String),
 }
 
 impl StatusMessage {
     pub fn text(&self) -> &str {
-        let (Self::Problem(text) | Self::News(text) | Self::Elsewhere(text)) = self;
+        let (Self::Problem(text) | Self::News(text) | Self::KeyBar(text)) = self;
         text
     }
 
     /// The hint for a digit key beyond the end of a list of `count` entries. The key `1` has the `index` 0.
     pub(crate) fn no_such_entry(index: usize, count: usize) -> Self {
-        Self::Elsewhere(format!("There is no {} here: the last is {count}.", index + 1))
+        Self::KeyBar(format!("There is no {} here: the last is {count}.", index + 1))
     }
 }
 

@@ -96,14 +96,14 @@ fn handle(
 
         // The replies to the start-up queries.
         InboxMessage::Input(InputEvent::LightBackground) => {
-            let appearance = program.look();
+            let appearance = program.appearance_mut();
             appearance.on_light = true;
             if theme_choice == ThemeChoice::Automatic && appearance.theme == Theme::Dark {
                 appearance.theme = Theme::Light;
             }
         }
         InboxMessage::Input(InputEvent::AsciiOnly) => {
-            program.look().ascii = true;
+            program.appearance_mut().ascii = true;
             // The terminal may have read the previous frame's UTF-8 as control characters.
             screen.activate().map_err(context(CANNOT_SET_UP))?;
         }

@@ -92,8 +92,8 @@ impl<F: Fn(usize, Appearance) -> Option<Runtime>> Program for FindingList<F> {
         }
     }
 
-    fn look(&mut self) -> &mut Appearance {
-        self.run.as_mut().map_or(&mut self.state.appearance, Runtime::look)
+    fn appearance_mut(&mut self) -> &mut Appearance {
+        self.run.as_mut().map_or(&mut self.state.appearance, Runtime::appearance_mut)
     }
 
     fn resized(&mut self, size: Size) {

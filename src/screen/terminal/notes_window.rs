@@ -145,7 +145,7 @@ impl Program for NotesView {
         action.map_or(ControlFlow::Continue, Action::control_flow)
     }
 
-    fn look(&mut self) -> &mut Appearance {
+    fn appearance_mut(&mut self) -> &mut Appearance {
         &mut self.appearance
     }
 

@@ -76,7 +76,7 @@ pub(crate) fn refusal_reason(state: &GameState, action: Action) -> Option<&'stat
 fn make_move(state: &mut GameState, action: Action) -> ScreenReply {
     let Some(chosen) = state.game().legal_moves().into_iter().find(|offered| buttons::action_of(*offered) == action)
     else {
-        let key_bar_hint = StatusMessage::Elsewhere("No button has that number now.".to_owned());
+        let key_bar_hint = StatusMessage::KeyBar("No button has that number now.".to_owned());
         return ScreenReply::Message(key_bar_hint);
     };
     if let Move::Trick(trick) = chosen {

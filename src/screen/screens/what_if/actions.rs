@@ -27,7 +27,7 @@ fn act_in_list(list: &mut QuestionList, action: Action, grid: &Grid) -> ScreenRe
     let index = match (action, list.variation()) {
         (Action::Open, Some(variation)) => return ScreenReply::ApplyWhatIf(variation.change.clone()),
         (Action::Open, None) => {
-            return ScreenReply::Message(StatusMessage::Elsewhere("This question has no run to open.".to_owned()));
+            return ScreenReply::Message(StatusMessage::KeyBar("This question has no run to open.".to_owned()));
         }
         (Action::Move(direction), _) => wrapping_step(list.selected, WhatIfQuestion::ALL.len(), direction.way()),
         (Action::Nth(index), _) => index,
