@@ -4,7 +4,7 @@
 //! The *bounds* limit the plans, for example to 3 faults in the first 4 calls. A *counterexample* is a run with a
 //! forbidden outcome, such as a duplicate.
 //!
-//! Two released options are easy to confuse: `--outcomes` selects the faults to inject, and `--forbid` selects the
+//! Two options are easy to confuse: `--outcomes` selects the faults to inject, and `--forbid` selects the
 //! outcomes that fail the search.
 
 use std::path::{Path, PathBuf};
@@ -108,7 +108,7 @@ pub(super) struct ExploreArgs {
     pub(super) table: bool,
 }
 
-/// One value of `--outcomes`. Despite its released name, that option selects the faults to inject.
+/// One value of `--outcomes`. That option selects the faults to inject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FaultSelector {
     All,

@@ -85,8 +85,6 @@ pub(super) fn with_bar<T>(label: &str, work: impl FnOnce(&Progress) -> T) -> T {
     })
 }
 
-// The released names of the functions above.
-
 #[cfg(test)]
 mod tests {
     use super::*;

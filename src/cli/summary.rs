@@ -22,7 +22,7 @@ const SUMMARY_BYTES_MAX: usize = 64 << 20;
 /// How the column for the older strategy `pinned-intent-key` runs. No other column depends on this choice.
 #[derive(Clone, Copy)]
 enum PinnedIntentKey {
-    /// It sends the same key on every attempt, but saves nothing, as in earlier releases.
+    /// It sends the same key on every attempt, but saves nothing.
     WithoutRecord,
     /// It saves its key and arguments, as `pinned-key` does.
     WithRecord,

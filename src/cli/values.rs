@@ -1,7 +1,7 @@
 //! Options shared by several commands.
 //!
 //! [`Which`] selects one run, from a file or from presets. [`SetOptions`] selects the strategies and faults of a
-//! summary, and [`LookOptions`] the theme. These names are released.
+//! summary, and [`LookOptions`] the theme.
 
 use std::path::{Path, PathBuf};
 

@@ -115,13 +115,13 @@ pub enum Pane {
     /// The Agent column.
     Agent,
     /// The In flight column.
-    #[serde(rename = "in-flight", alias = "wire")]
-    Wire,
+    #[serde(alias = "wire")]
+    InFlight,
     /// The Ledger column.
     Ledger,
     /// The timeline.
-    #[serde(rename = "timeline", alias = "ladder")]
-    Ladder,
+    #[serde(alias = "ladder")]
+    Timeline,
 }
 
 /// A beat whose run and clock position have been resolved.

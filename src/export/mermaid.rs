@@ -92,7 +92,7 @@ fn event_statement(trace: &Trace, event: &Event) -> Option<String> {
             let noun = &trace.task_of(event.agent).effect().noun;
             Some(statement("S->>L", &format!("{at} {noun} {} for {}", trace.effect_id(charge), name(request))))
         }
-        EventKind::Stood { charge } => note("L", format!("{} already existed", trace.effect_id(charge))),
+        EventKind::ChargeExisted { charge } => note("L", format!("{} already existed", trace.effect_id(charge))),
         EventKind::Replayed { charge: Some(charge), request } => {
             note("S", format!("replays {} for {}", trace.effect_id(charge), name(request)))
         }
@@ -109,12 +109,12 @@ fn event_statement(trace: &Trace, event: &Event) -> Option<String> {
         }
         EventKind::Failed { request, .. } => note("S", format!("server error on {}", name(request))),
         EventKind::ServiceCrashed { request, .. } => note("S", format!("crashes on {}", name(request))),
-        EventKind::Unheard { message } => note("S", format!("is down and drops {}", name(message))),
+        EventKind::DroppedInOutage { message } => note("S", format!("is down and drops {}", name(message))),
         EventKind::ReadFailed { lookup } => note("L", format!("read error for {}", name(lookup))),
         EventKind::Held { request, .. } => {
             note("S", format!("{} waits for an earlier request with its key", name(request)))
         }
-        EventKind::Remembered => {
+        EventKind::FoundInCache => {
             // A saved success comes from a pinned key's record or from a cache. Only a record leaves the step that
             // `call_ended_unsent` finds.
             let is_from_record = steps::call_ended_unsent(trace, event.agent, at).is_some();
@@ -133,7 +133,7 @@ fn event_statement(trace: &Trace, event: &Event) -> Option<String> {
         // These events are evident from the timestamps.
         EventKind::Began { .. }
         | EventKind::Paused { .. }
-        | EventKind::NothingToRead { .. }
+        | EventKind::LookupImpossible { .. }
         | EventKind::Ended { .. } => None,
     }
 }
@@ -180,8 +180,8 @@ fn arrival(trace: &Trace, message: &Message, at: Time, suffix: &str) -> String {
 /// The name of a message as on screen, with the agent if there are several.
 fn label(trace: &Trace, message: &Message) -> String {
     let result = match message.payload {
-        Payload::Finding { found: Some(_), .. } => ": found",
-        Payload::Finding { found: None, .. } => ": no match",
+        Payload::LookupResult { found: Some(_), .. } => ": found",
+        Payload::LookupResult { found: None, .. } => ": no match",
         _ => "",
     };
     let owner = if trace.agents().len() == 1 { String::new() } else { format!(" ({})", message.agent) };

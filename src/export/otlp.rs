@@ -62,7 +62,7 @@ fn span_json(index: usize, span: &Span, ids: &Ids) -> Value {
         _ => SPAN_KIND_INTERNAL,
     };
     // An HTTP span is named after its request, so all attempts share a name. The attempt number is an attribute.
-    let http_request = &span.asks;
+    let http_request = &span.method_and_path;
     let name = match http_request {
         Some((method, path)) => format!("{method} {path}"),
         None => span.name.clone(),

@@ -47,8 +47,8 @@ pub enum Actor {
 pub struct Span {
     pub actor: Actor,
     pub name: String,
-    /// The HTTP method and path of a client or server span. The field's name is released.
-    pub asks: Option<(&'static str, String)>,
+    /// The HTTP method and path of a client or server span.
+    pub method_and_path: Option<(&'static str, String)>,
     /// The HTTP status of the response.
     pub status: Option<u16>,
     pub from: Time,
@@ -160,7 +160,7 @@ impl SpanBuilder<'_> {
                 self.describe_key(span, key);
                 self.index.commits.push(span);
             }
-            EventKind::Stood { charge } => {
+            EventKind::ChargeExisted { charge } => {
                 let span = self.add(Actor::Store, format!("{charge} already existed"), (at, at), None);
                 self.index.commits.push(span);
             }
@@ -188,7 +188,9 @@ impl SpanBuilder<'_> {
             EventKind::ServiceCrashed { request, .. } => {
                 self.fail_server_span(request, at, "the service crashed".to_owned());
             }
-            EventKind::Unheard { message } => self.fail_server_span(message, at, "the service is down".to_owned()),
+            EventKind::DroppedInOutage { message } => {
+                self.fail_server_span(message, at, "the service is down".to_owned())
+            }
             // The other events add nothing. The macros are patterns for groups of events, such as the agent's backoffs
             // and crashes, and may include some that were handled above.
             attempt_event!() | agent_event!() | any_event!(Held | Began | Ended) => {}
@@ -228,7 +230,7 @@ impl SpanBuilder<'_> {
         let span = self.add(Actor::Agent, name, (start, end), Some(agent.index()));
         self.spans[span].status = status;
         self.spans[span].error = error.map(str::to_owned);
-        self.spans[span].asks = Some(self.method_and_path("GET", agent));
+        self.spans[span].method_and_path = Some(self.method_and_path("GET", agent));
         span
     }
 
@@ -251,7 +253,7 @@ impl SpanBuilder<'_> {
             }
             Payload::Notice { notice: Notice::Cancel, .. } => (format!("cancel {id}"), self.latest_attempt_span(agent)),
             Payload::Response { to: request, .. } => (format!("response {id} to {request}"), self.server_span(request)),
-            Payload::Finding { to: lookup, .. } | Payload::LookupFailed { to: lookup } => {
+            Payload::LookupResult { to: lookup, .. } | Payload::LookupFailed { to: lookup } => {
                 (format!("finding {id} to {lookup}"), self.server_span(lookup))
             }
             Payload::Lookup { attempt: attempt_number, .. } => {
@@ -297,11 +299,11 @@ impl SpanBuilder<'_> {
             }
             Payload::Lookup { .. } => {
                 let span = self.add_server_span("find", id, at);
-                self.spans[span].asks = Some(self.method_and_path("GET", agent));
+                self.spans[span].method_and_path = Some(self.method_and_path("GET", agent));
             }
             // The result is already on the attempt's or lookup's span.
             Payload::Response { .. }
-            | Payload::Finding { .. }
+            | Payload::LookupResult { .. }
             | Payload::LookupFailed { .. }
             | Payload::Notice { .. } => {}
         }
@@ -336,7 +338,7 @@ impl SpanBuilder<'_> {
 
     /// Adds an attempt's attributes. With several agents they include the task, so that readers can filter by it.
     fn describe_attempt(&mut self, span: usize, agent: AgentId, attempt_number: u32, key: Option<Key>) {
-        self.spans[span].asks = Some(self.method_and_path("POST", agent));
+        self.spans[span].method_and_path = Some(self.method_and_path("POST", agent));
         self.spans[span].facts = vec![("attempt", attempt_number.to_string())];
         if self.trace.agents().len() > 1 {
             self.spans[span].facts.push(("task", self.trace.task_of(agent).id.to_string()));

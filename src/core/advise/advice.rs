@@ -322,12 +322,12 @@ impl Advice {
     pub fn approximate_recommendation(&self) -> Scenario {
         let recommended = without_fault_or_expectations(&self.recommended_spec());
         if self.spec_with_changed_client().is_none() {
-            return recommended.to_scenario();
+            return recommended.approximation();
         }
 
         // Under the recipe, every retry sends the first arguments from its record. Imitate that by removing both
         // settings that change a retry's arguments: the rewording, and each strategy's `drift`.
-        let mut scenario = without_rewording(&recommended).to_scenario();
+        let mut scenario = without_rewording(&recommended).approximation();
         for strategy in scenario.strategies_mut() {
             strategy.drift = None;
             strategy.name = Text::new("mended");

@@ -206,7 +206,7 @@ pub fn answered(scenario: &Scenario, answers: &[&Answer]) -> Result<Scenario, js
     }
 
     let answers: Vec<&Answer> = answers.iter().collect();
-    let mut changed = spec::with_settings_of(&RunSpec::from_scenario(scenario.clone()), &answers)?.to_scenario();
+    let mut changed = spec::with_settings_of(&RunSpec::from_scenario(scenario.clone()), &answers)?.approximation();
     if !is_same_service(&changed.contract, &scenario.contract) {
         changed.contract.source = None;
     }

@@ -57,8 +57,8 @@ impl Challenge {
             _ => {}
         }
 
-        // A `Mend` challenge asks the player to fix a strategy. In the 17 files, the fix must survive a reworded retry.
-        if self.kind == Kind::Mend {
+        // A `Fix` challenge asks the player to fix a strategy. In the 17 files, the fix must survive a reworded retry.
+        if self.kind == Kind::Fix {
             self.spec = with_reworded_retry(&self.spec, rewording);
         }
         self

@@ -40,7 +40,7 @@ impl Challenge {
 
         match self.kind {
             Kind::Break => self.judge_claim(spec).into(),
-            Kind::Mend => self.judge_fix(spec),
+            Kind::Fix => self.judge_fix(spec),
             Kind::Read => {
                 Grade::unsolved("Keep trying until your ledger and reports match the target.".to_owned()).into()
             }
@@ -76,7 +76,7 @@ impl Challenge {
             return Some(Grade::unsolved(format!("That works too. Now do it without {excluded}.")));
         }
 
-        // The released `Score` counts only faults. A lost response and a restart are 2 moves, but have a cost of 1.
+        // A `Score` counts only faults. A lost response and a restart are 2 moves, but have a cost of 1.
         let score = Score::with_cost(plan.len());
         if self.rules.discouraged_faults.iter().any(|exclusion| exclusion.occurs_in(plan)) {
             let excluded = Exclusion::describe(&self.rules.discouraged_faults);
@@ -96,7 +96,7 @@ impl Challenge {
             Kind::Read if moves > 0 && facts(trace) == facts(&self.target_run()?) => {
                 Some("You reproduced the incident.".to_owned())
             }
-            Kind::Read | Kind::Mend => None,
+            Kind::Read | Kind::Fix => None,
         }
     }
 
@@ -144,7 +144,7 @@ impl Challenge {
                 plan: self.spec.base_scenario().fault.plan.clone(),
                 circumstances: self.rules.chosen_circumstances_in(&self.spec).cloned().collect(),
             }),
-            Kind::Mend => None,
+            Kind::Fix => None,
         }
     }
 
@@ -233,7 +233,7 @@ pub struct Grade {
     /// Whether the solution earns the best mark.
     pub at_par: bool,
     /// The feedback for the player.
-    pub told: String,
+    pub feedback: String,
     /// The faults of the run that broke the fix. Set only if the moves that the challenge offers broke it.
     pub counterexample: Option<FaultPlan>,
 }
@@ -252,7 +252,7 @@ impl Grade {
     }
 
     fn best(score: Score, feedback: String) -> Self {
-        Self { score: Some(score), at_par: true, told: feedback, counterexample: None }
+        Self { score: Some(score), at_par: true, feedback: feedback, counterexample: None }
     }
 
     fn short_of_best(score: Score, feedback: String) -> Self {
@@ -260,7 +260,7 @@ impl Grade {
     }
 
     fn unsolved(feedback: String) -> Self {
-        Self { score: None, at_par: false, told: feedback, counterexample: None }
+        Self { score: None, at_par: false, feedback: feedback, counterexample: None }
     }
 
     fn inconclusive(skipped_runs: u64) -> Self {
@@ -272,8 +272,7 @@ impl Grade {
 #[derive(Clone, Debug, PartialEq)]
 pub struct GradedSubmission {
     pub grade: Grade,
-    /// The offered faults and circumstances that broke the fix. `grade.counterexample` repeats just the
-    /// faults, because [`Grade`] is released and cannot gain a field for circumstances.
+    /// The offered faults and circumstances that broke the fix. `grade.counterexample` has only the faults.
     pub failing_moves: Option<Moves>,
     /// A run that broke the fix with trouble beyond the offered moves, such as a crash or a 503.
     pub failure_outside_moves: Option<Failure>,

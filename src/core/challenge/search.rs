@@ -160,7 +160,7 @@ impl Challenge {
     fn simulate_plans(&self, run: &RunSpec, bounds: &Bounds, until: SweepUntil) -> SweepResult {
         // In a `mend` challenge, any duplicate or false report counts. Other challenges count only the harm that is
         // their goal.
-        let breaks_policy = if self.kind == Kind::Mend { is_wrong } else { self.rules.goal_predicate() };
+        let breaks_policy = if self.kind == Kind::Fix { is_wrong } else { self.rules.goal_predicate() };
         let result = run_plans(run, bounds, breaks_policy, until, &self.monitor.is_cancelled);
         self.monitor.add_runs(result.plans);
         result

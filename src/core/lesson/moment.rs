@@ -162,12 +162,12 @@ impl LessonEvent {
                 Payload::Request { copy_of: Some(_), .. } => Some(Self::RequestCopied),
                 Payload::Response { .. } => Some(Self::AnswerSent),
                 Payload::Lookup { .. } => Some(Self::LookupSent),
-                Payload::Finding { .. } | Payload::LookupFailed { .. } | Payload::Notice { .. } => None,
+                Payload::LookupResult { .. } | Payload::LookupFailed { .. } | Payload::Notice { .. } => None,
             },
             EventKind::Arrived(id) => match trace.message(id).payload {
                 Payload::Request { .. } => Some(Self::RequestArrived),
                 Payload::Response { .. } => Some(Self::AnswerArrived),
-                Payload::Finding { .. } | Payload::LookupFailed { .. } => Some(Self::LookupAnswered),
+                Payload::LookupResult { .. } | Payload::LookupFailed { .. } => Some(Self::LookupAnswered),
                 Payload::Lookup { .. } | Payload::Notice { .. } => None,
             },
             EventKind::ArrivedToNobody(_) => Some(Self::AnswerToNobody),
@@ -180,9 +180,18 @@ impl LessonEvent {
             EventKind::LookupTimedOut { .. } => Some(Self::LookupTimedOut),
             EventKind::Paused { .. } => Some(Self::Paused),
             EventKind::Reported(_) => Some(Self::Reported),
-            EventKind::Remembered => Some(Self::CallSkipped),
+            EventKind::FoundInCache => Some(Self::CallSkipped),
             EventKind::Ended { .. } => Some(Self::Ended),
-            any_event!(Stood | Began | Held | Failed | ServiceCrashed | Unheard | ReadFailed | NothingToRead)
+            any_event!(
+                ChargeExisted
+                    | Began
+                    | Held
+                    | Failed
+                    | ServiceCrashed
+                    | DroppedInOutage
+                    | ReadFailed
+                    | LookupImpossible
+            )
             | any_event!(Resending | HarnessCrashed | HarnessResumed) => None,
         }
     }

@@ -68,7 +68,7 @@ impl Staging {
 
     /// Whether all three columns of the stage are hidden. A question then has no picture at all.
     pub fn hides_picture(&self) -> bool {
-        [Pane::Agent, Pane::Wire, Pane::Ledger].iter().all(|pane| self.hide.contains(pane))
+        [Pane::Agent, Pane::InFlight, Pane::Ledger].iter().all(|pane| self.hide.contains(pane))
     }
 }
 

@@ -20,7 +20,7 @@ pub enum Stream {
     /// Lookup delay, by lookup number.
     Lookup = 5,
     /// Lookup result delay, by lookup number.
-    Finding = 6,
+    LookupResult = 6,
     /// The fault injected into a call of a sampled run, by call number.
     CallFault = 7,
     /// The fault injected into a lookup of a sampled run, by lookup number.

@@ -108,9 +108,9 @@ fn proof(run: &Trace, harm: OutcomeKind) -> Vec<&Event> {
     proof
 }
 
-/// Whether the event can make an agent believe in an effect. `Remembered` is a cached success.
+/// Whether the event can make an agent believe in an effect. `FoundInCache` is a cached success.
 const fn suggests_effect(event: &Event) -> bool {
-    matches!(event.what, EventKind::Replayed { .. } | EventKind::Read { found: Some(_), .. } | EventKind::Remembered)
+    matches!(event.what, EventKind::Replayed { .. } | EventKind::Read { found: Some(_), .. } | EventKind::FoundInCache)
 }
 
 /// A line for the start and for the most important other moments, in order of time.
@@ -153,7 +153,7 @@ fn importance_by_moment(run: &Trace, proof: &[&Event]) -> BTreeMap<Time, Importa
 /// `None` for an event that does not deserve a line, such as the arrival of a request.
 fn importance(run: &Trace, event: &Event) -> Option<Importance> {
     Some(match event.what {
-        EventKind::HarnessCrashed { .. } | EventKind::ServiceCrashed { .. } | EventKind::Remembered => {
+        EventKind::HarnessCrashed { .. } | EventKind::ServiceCrashed { .. } | EventKind::FoundInCache => {
             Importance::Cause
         }
         EventKind::Committed { .. } | EventKind::Reported(_) => Importance::EffectOrEarlierReport,

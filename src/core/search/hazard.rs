@@ -11,7 +11,7 @@ use crate::model::fault::{
 };
 use crate::model::{FaultPlan, SimDuration};
 
-/// A kind of fault. Unlike the released [`FaultKind`], it covers every fault that a fault plan can state.
+/// A kind of fault. Unlike [`FaultKind`], it covers every fault that a fault plan can state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, VariantArray)]
 pub(super) enum Hazard {
     LostRequest,

@@ -164,7 +164,7 @@ impl<R: Recorder> Run<'_, R> {
             Response::Broken { .. } => (strategy.on_reset, Some(RetryTrigger::Reset)),
             Response::Refused(refusal) => match refusal {
                 // `KeyReused` is a known key with other arguments.
-                Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { .. } => {
+                Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeysUnsupported | Refusal::Status { .. } => {
                     (strategy.on_refused, None)
                 }
                 // A 409: the key's first request is still running, or is done but will not be replayed.
@@ -227,7 +227,7 @@ impl<R: Recorder> Run<'_, R> {
             let lookup = self.send_lookup(self.agent_id, attempt, query);
             self.agent.enter_phase(Phase::LookingUp(lookup), self.now + self.agent_spec.strategy.timeout);
         } else {
-            self.log_event(self.agent_id, EventKind::NothingToRead { attempt });
+            self.log_event(self.agent_id, EventKind::LookupImpossible { attempt });
             self.on_unverified();
         }
     }
@@ -350,7 +350,7 @@ impl<R: Recorder> Run<'_, R> {
     pub(super) fn try_report_cached_success(&mut self) -> bool {
         let is_cached = self.caches_successes() && self.has_cached_success();
         if is_cached {
-            self.log_event(self.agent_id, EventKind::Remembered);
+            self.log_event(self.agent_id, EventKind::FoundInCache);
             self.report(Report::Completed);
         }
         is_cached

@@ -127,10 +127,10 @@ impl<R: Recorder> Run<'_, R> {
             MessageDelivery::Reset => (MessageDelivery::Delivered, LookupResult::Failed),
             _ => (planned, result),
         };
-        let delivery = self.delivery(planned, Stream::Finding, number);
+        let delivery = self.delivery(planned, Stream::LookupResult, number);
         let payload = match result {
             // Only a real client learns whether there are `more` matches.
-            LookupResult::Saw(found) => Payload::Finding { to: in_reply_to, found, more: false },
+            LookupResult::Saw(found) => Payload::LookupResult { to: in_reply_to, found, more: false },
             LookupResult::Failed => Payload::LookupFailed { to: in_reply_to },
         };
         self.send(agent, payload, delivery, ScheduledAction::LookupResult { to: in_reply_to, result });

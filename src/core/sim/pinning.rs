@@ -58,7 +58,7 @@ impl<'a, R: Recorder> Run<'a, R> {
             }
             RecordDecision::ReturnStoredResult if state == RecordState::Completed => {
                 self.log_step(StepKind::ReturnsStoredResult(state));
-                self.log_event(self.agent_id, EventKind::Remembered);
+                self.log_event(self.agent_id, EventKind::FoundInCache);
                 self.report(Report::Completed);
             }
             // The stored result is a failure.
@@ -230,7 +230,7 @@ const fn result_of(response: Option<Response>, pin: &PinOptions) -> AttemptResul
         Some(Response::Refused(Refusal::RateLimited { .. })) if pin.sends_once() => AttemptResult::TryLater,
         // `Status` is a refusal such as the 402 for a declined card.
         Some(Response::Refused(
-            Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { .. },
+            Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeysUnsupported | Refusal::Status { .. },
         )) => AttemptResult::Rejected,
         _ => AttemptResult::Unclear,
     }

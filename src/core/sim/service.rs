@@ -185,13 +185,13 @@ impl<R: Recorder> Run<'_, R> {
         self.send_response(agent, request, self.sent_call(call), answer);
     }
 
-    /// Adds the charges that exist before the run to the ledger, and logs a `Stood` event for each.
+    /// Adds the charges that exist before the run to the ledger, and logs a `ChargeExisted` event for each.
     #[inline]
     pub(super) fn record_prior_charges(&mut self) {
         // A lookup can mistake such a charge for the agent's own if both have the same `look_alike_id`.
         for &look_alike_id in self.participants.priors() {
             let charge = self.state.store.commit(LedgerRow { look_alike_id, committed_at: None, key: None });
-            self.log_event(AgentId(0), EventKind::Stood { charge });
+            self.log_event(AgentId(0), EventKind::ChargeExisted { charge });
         }
     }
 
@@ -206,7 +206,7 @@ impl<R: Recorder> Run<'_, R> {
         self.log_event(agent, EventKind::Arrived(lookup));
         let outage = self.faults.outage(self.now);
         if outage == Some(OutageResponse::Nothing) {
-            return self.log_event(agent, EventKind::Unheard { message: lookup });
+            return self.log_event(agent, EventKind::DroppedInOutage { message: lookup });
         }
 
         let reads = self.scenario.contract.reads;
@@ -264,7 +264,7 @@ impl<R: Recorder> Run<'_, R> {
         {
             match outage_response {
                 OutageResponse::Unavailable => self.refuse(agent, request, sent.call, Refusal::Unavailable),
-                OutageResponse::Nothing => self.log_event(agent, EventKind::Unheard { message: request }),
+                OutageResponse::Nothing => self.log_event(agent, EventKind::DroppedInOutage { message: request }),
             }
             return true;
         }

@@ -126,7 +126,7 @@ impl ServiceStore {
     pub(super) fn decide(&self, contract: &Contract, now: Time, key: Option<Key>, fingerprint: u32) -> StoreDecision {
         let known = match (key, contract.keys) {
             (None, Keys::Required) => return StoreDecision::Refuse(Refusal::KeyMissing),
-            (Some(_), Keys::Refused) => return StoreDecision::Refuse(Refusal::KeyNotTaken),
+            (Some(_), Keys::Refused) => return StoreDecision::Refuse(Refusal::KeysUnsupported),
             (None, _) | (_, Keys::Ignored) => None,
             (Some(key), Keys::Stored | Keys::Required) => self.unexpired_entry(contract, now, key),
         };

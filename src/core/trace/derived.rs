@@ -43,7 +43,7 @@ impl Trace {
 impl Action {
     /// The underlying event, unless this is an attempt or a lookup.
     pub fn event(self, trace: &Trace) -> Option<&Event> {
-        let subject = self.done;
+        let subject = self.subject;
         match subject {
             ActionSubject::Other(index) => trace.event(index),
             ActionSubject::Attempt(_) | ActionSubject::Lookup(_) => None,

@@ -175,7 +175,7 @@ pub(crate) fn observable(event: &Event, payload_of: impl Fn(MessageId) -> Payloa
             message.delivery = BLANK_DELIVERY;
             message.payload = without_key_and_message_ids(message.payload);
         }
-        EventKind::Arrived(id) | EventKind::ArrivedToNobody(id) | EventKind::Unheard { message: id } => {
+        EventKind::Arrived(id) | EventKind::ArrivedToNobody(id) | EventKind::DroppedInOutage { message: id } => {
             arriving_payload = Some(without_key_and_message_ids(payload_of(*id)));
         }
 
@@ -201,7 +201,9 @@ pub(crate) fn observable(event: &Event, payload_of: impl Fn(MessageId) -> Payloa
 fn without_key_and_message_ids(mut payload: Payload) -> Payload {
     match &mut payload {
         Payload::Request { copy_of, key, .. } => (*copy_of, *key) = (None, None),
-        Payload::Response { to, .. } | Payload::Finding { to, .. } | Payload::LookupFailed { to } => *to = BLANK_ID,
+        Payload::Response { to, .. } | Payload::LookupResult { to, .. } | Payload::LookupFailed { to } => {
+            *to = BLANK_ID
+        }
         Payload::Lookup { .. } | Payload::Notice { .. } => {}
     }
     payload

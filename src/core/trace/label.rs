@@ -28,7 +28,7 @@ impl Trace {
                 attempt
             }
             Payload::Lookup { number, .. } => number,
-            Payload::Finding { to, .. } | Payload::LookupFailed { to } => self.message_number(to),
+            Payload::LookupResult { to, .. } | Payload::LookupFailed { to } => self.message_number(to),
         }
     }
 

@@ -72,7 +72,7 @@ pub const fn of_message_kind(payload: Payload) -> MessageNames {
         Payload::Response { answer: Response::Broken { .. }, .. } => names("connection error", "error"),
         Payload::Response { .. } => names("response", "response"),
         Payload::Lookup { .. } => names("lookup", "lookup"),
-        Payload::Finding { .. } => names("lookup result", "result"),
+        Payload::LookupResult { .. } => names("lookup result", "result"),
         Payload::LookupFailed { .. } => LOOKUP_ERROR,
         Payload::Notice { notice: Notice::Progress, .. } => names("progress notification", PROGRESS.short),
         Payload::Notice { notice: Notice::Cancel, .. } => CANCELLATION,
@@ -86,8 +86,8 @@ pub const fn of_message_content(payload: Payload) -> MessageNames {
         Payload::Request { copy_of: Some(_), .. } => COPY,
         Payload::Response { answer, .. } => of_response(answer),
         Payload::Lookup { .. } => LOOKUP,
-        Payload::Finding { found: Some(_), .. } => names("found", "found"),
-        Payload::Finding { found: None, .. } => names("not found", "none"),
+        Payload::LookupResult { found: Some(_), .. } => names("found", "found"),
+        Payload::LookupResult { found: None, .. } => names("not found", "none"),
         Payload::LookupFailed { .. } => LOOKUP_ERROR,
         Payload::Notice { notice: Notice::Progress, .. } => PROGRESS,
         Payload::Notice { notice: Notice::Cancel, .. } => CANCELLATION,
@@ -120,9 +120,10 @@ pub(super) enum RefusalKind {
 impl RefusalKind {
     pub(super) const fn of(refusal: Refusal) -> Self {
         match refusal {
-            Refusal::KeyReused | Refusal::KeyMissing | Refusal::KeyNotTaken | Refusal::Status { status: 400 | 422 } => {
-                Self::InvalidRequest
-            }
+            Refusal::KeyReused
+            | Refusal::KeyMissing
+            | Refusal::KeysUnsupported
+            | Refusal::Status { status: 400 | 422 } => Self::InvalidRequest,
             Refusal::InProgress | Refusal::AlreadyUsed | Refusal::Status { status: 409 } => Self::Conflict,
             Refusal::Unavailable | Refusal::Status { status: 503 } => Self::Unavailable,
             Refusal::RateLimited { .. } | Refusal::Status { status: 429 } => Self::RateLimited,
@@ -142,7 +143,7 @@ pub const fn of_refusal(refusal: Refusal) -> MessageNames {
     let explained: &[&str] = match refusal {
         Refusal::KeyReused => &["refused: same key, other arguments", "refused: other args"],
         Refusal::KeyMissing => &["refused: a key is required", "refused: no key"],
-        Refusal::KeyNotTaken => &["refused: keys not accepted", "refused: has a key"],
+        Refusal::KeysUnsupported => &["refused: keys not accepted", "refused: has a key"],
         Refusal::InProgress => &["conflict: still in progress", "conflict: running"],
         Refusal::AlreadyUsed => &["conflict: key already used", "conflict: key used"],
         Refusal::Unavailable | Refusal::RateLimited { .. } | Refusal::Status { .. } => &[],
@@ -190,7 +191,7 @@ pub fn refusal_clause(refusal: Refusal, request: &str) -> String {
     match refusal {
         Refusal::KeyReused => format!("the service refused {request} for reusing a key with other arguments"),
         Refusal::KeyMissing => format!("the service refused {request} for having no key"),
-        Refusal::KeyNotTaken => format!("the service refused {request} for having a key"),
+        Refusal::KeysUnsupported => format!("the service refused {request} for having a key"),
         Refusal::InProgress => format!("{request} got a {name}, because its key was still in use"),
         Refusal::AlreadyUsed => format!("{request} got a {name}, because its key was already used"),
         Refusal::Unavailable => format!("the service was {name} for {request}"),

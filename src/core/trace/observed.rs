@@ -23,9 +23,9 @@ pub struct Observed {
     /// Whether a report from the client would have been observed.
     #[serde(default = "known", skip_serializing_if = "is_known")]
     pub report_known: bool,
-    /// Whether the service's idempotency contract is known. The released name calls the contract a "promise".
-    #[serde(default = "known", skip_serializing_if = "is_known")]
-    pub promise_known: bool,
+    /// Whether the service's idempotency contract is known.
+    #[serde(rename = "promiseKnown", default = "known", skip_serializing_if = "is_known")]
+    pub contract_known: bool,
     /// How many of the run's tasks are known to have had no effect.
     #[serde(default, skip_serializing_if = "is_default")]
     pub tasks_missing: usize,
@@ -42,7 +42,7 @@ impl Observed {
             source,
             ledger_known: true,
             report_known: true,
-            promise_known: true,
+            contract_known: true,
             tasks_missing: 0,
             unseen: Vec::new(),
             notes: Vec::new(),
@@ -84,7 +84,7 @@ impl Trace {
 
     /// Whether the service's contract is known.
     pub fn knows_contract(&self) -> bool {
-        self.observed().is_none_or(|observed| observed.promise_known)
+        self.observed().is_none_or(|observed| observed.contract_known)
     }
 
     /// The scenario's [warnings](crate::model::Scenario::warnings). Empty if the service's contract is unknown, because

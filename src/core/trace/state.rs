@@ -79,7 +79,7 @@ impl TraceState {
         let agent = event.agent;
         let agent_state = &mut self.agents[agent.index()];
         match event.what {
-            EventKind::Stood { .. } => self.ledger_len += 1,
+            EventKind::ChargeExisted { .. } => self.ledger_len += 1,
             EventKind::Committed { task, nth, .. } => {
                 self.ledger_len += 1;
                 self.new_charges.count(task, nth);
@@ -117,14 +117,14 @@ impl TraceState {
                 agent_state.activity = Activity::Down { until };
                 self.abandon_waits(agent, on_end);
             }
-            EventKind::Remembered => agent_state.knowledge.see_cached_success(),
+            EventKind::FoundInCache => agent_state.knowledge.see_cached_success(),
             EventKind::Paused { until } => agent_state.activity = Activity::Pausing { until },
             EventKind::Reported(report) => {
                 agent_state.report = Some((event.at, report));
                 agent_state.activity = Activity::Reported;
             }
             // These do not change any agent's state.
-            service_event!() | EventKind::Replayed { .. } | EventKind::NothingToRead { .. } => {}
+            service_event!() | EventKind::Replayed { .. } | EventKind::LookupImpossible { .. } => {}
         }
 
         // A lost message never arrives, so it leaves the list when its agent stops waiting for it.
@@ -150,7 +150,7 @@ impl TraceState {
                 }
             }
             Payload::Response { .. }
-            | Payload::Finding { .. }
+            | Payload::LookupResult { .. }
             | Payload::LookupFailed { .. }
             | Payload::Notice { .. } => {}
         }
@@ -169,7 +169,7 @@ impl TraceState {
                     self.learn_charge(agent, charge);
                 }
             }
-            Payload::Finding { to: lookup, found, more: found_several } => {
+            Payload::LookupResult { to: lookup, found, more: found_several } => {
                 self.end_lookup(agent, lookup, LookupEnd::Found(found), on_end);
                 let Some(charge) = found else { return };
                 self.learn_charge(agent, charge);
@@ -278,7 +278,7 @@ impl TraceState {
                 self.find_open_attempt(message.agent, attempt).is_some_and(|open| open.awaited_call == Some(call))
             }
             Payload::Lookup { .. } => is_pending(message.id),
-            Payload::Finding { to, .. } | Payload::LookupFailed { to } => is_pending(to),
+            Payload::LookupResult { to, .. } | Payload::LookupFailed { to } => is_pending(to),
         }
     }
 

@@ -170,7 +170,7 @@ impl Trace {
             matches!(
                 event.what,
                 EventKind::Refused { refusal: Refusal::Unavailable, .. }
-                    | EventKind::Unheard { .. }
+                    | EventKind::DroppedInOutage { .. }
                     | EventKind::ReadFailed { .. }
             )
         });

@@ -118,8 +118,8 @@ pub(in crate::export) fn css_variables() -> String {
     // The style sheet has its own names: its `--other` is the role `Unknown`, and not `Other`.
     const ROLES: [(&str, StyleRole); 8] = [
         ("text", StyleRole::Text),
-        ("accent", StyleRole::Key),
-        ("code", StyleRole::Other),
+        ("accent", StyleRole::Highlight),
+        ("code", StyleRole::IdempotencyKey),
         ("good", StyleRole::Good),
         ("bad", StyleRole::Bad),
         ("other", StyleRole::Unknown),

@@ -47,9 +47,10 @@ pub(super) fn draw(frame: &mut Frame<'_>, row: Rect, appearance: Appearance, hin
     for index in fitting(hints, row.width.into()) {
         let KeyHint { key, label, is_suggested, .. } = &hints[index];
         line = if *is_suggested {
-            line.styled_text(format!("{key} {label}"), appearance.filled(StyleRole::Key)).text(StyleRole::Text, GAP)
+            line.styled_text(format!("{key} {label}"), appearance.filled(StyleRole::Highlight))
+                .text(StyleRole::Text, GAP)
         } else {
-            line.text(StyleRole::Key, key.clone()).text(StyleRole::Dim, format!(" {label}{GAP}"))
+            line.text(StyleRole::Highlight, key.clone()).text(StyleRole::Dim, format!(" {label}{GAP}"))
         };
     }
     write_line(frame, row, &line.into_line());

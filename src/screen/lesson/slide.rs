@@ -178,7 +178,7 @@ fn draw_checklist(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, rol
     for (name, lines) in entries {
         let [name_area, text_area] = split_at_column(rest, NAME_COLUMNS);
         let checkbox = LineBuilder::new(appearance).text(StyleRole::Title, format!(" {} ", appearance.checkbox()));
-        let label = checkbox.styled_text(format!(" {name:<7} "), appearance.filled(StyleRole::HIGHLIGHT));
+        let label = checkbox.styled_text(format!(" {name:<7} "), appearance.filled(StyleRole::Highlight));
         write_line(frame, name_area, &label.into_line());
         write_all(frame, text_area, &lines);
         rest = skip_rows(rest, lines.len() + gap);

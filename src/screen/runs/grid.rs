@@ -60,8 +60,6 @@ impl Default for Sets {
 }
 
 /// Variations of one scenario by strategy and fault, and optionally a recorded run.
-///
-/// The public fields are released, and cannot be renamed.
 #[derive(Clone, Debug)]
 pub struct Grid {
     // ── The parts of each cell's run ──

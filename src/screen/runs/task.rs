@@ -89,7 +89,7 @@ enum State<T> {
     Done,
 }
 
-/// The operations of a [`Task`] that do not depend on its result type. Their names are released.
+/// The operations of a [`Task`] that do not depend on its result type.
 pub trait AnyTask {
     /// Fetches the latest published result.
     fn poll(&mut self);
@@ -101,7 +101,7 @@ pub trait AnyTask {
     fn stop(&mut self) -> bool;
     fn is_running(&self) -> bool;
     /// The progress as text, such as "40 %, Esc stops".
-    fn says(&self) -> String;
+    fn progress_text(&self) -> String;
 }
 
 impl<T> Default for Task<T> {
@@ -245,7 +245,7 @@ impl<T: Send + 'static> AnyTask for Task<T> {
         matches!(self.state, State::Running(_))
     }
 
-    fn says(&self) -> String {
+    fn progress_text(&self) -> String {
         let (completed, total) = self.progress;
         let percent = (completed * 100).checked_div(total).unwrap_or(0);
         match self.state {

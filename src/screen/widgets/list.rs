@@ -66,7 +66,7 @@ pub(crate) fn draw_with_headings(
         let row = LineBuilder::list_row(appearance, is_selected).append(build_row(index, columns));
         write_line(frame, row_area, &row.into_line());
         if is_selected {
-            frame.buffer_mut().set_style(without_left_margin(row_area), appearance.filled(StyleRole::HIGHLIGHT));
+            frame.buffer_mut().set_style(without_left_margin(row_area), appearance.filled(StyleRole::Highlight));
         }
     }
 

@@ -239,7 +239,7 @@ fn has_text(line: &Line<'_>) -> bool {
 fn step_number(appearance: Appearance, index: Option<usize>) -> LineBuilder {
     let builder = LineBuilder::new(appearance);
     let builder = match index {
-        Some(index) => builder.styled_text(format!(" {} ", index + 1), appearance.filled(StyleRole::HIGHLIGHT)),
+        Some(index) => builder.styled_text(format!(" {} ", index + 1), appearance.filled(StyleRole::Highlight)),
         None => builder,
     };
     builder.pad_to(NUMBER_COLUMNS)

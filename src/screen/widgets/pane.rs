@@ -41,7 +41,7 @@ impl<'a> PaneBorder<'a> {
             return Rect { height: 0, ..area };
         }
         let appearance = self.appearance;
-        let role = if self.is_highlighted { StyleRole::HIGHLIGHT } else { self.role };
+        let role = if self.is_highlighted { StyleRole::Highlight } else { self.role };
         let style = if role == StyleRole::Dim { appearance.border_style() } else { appearance.style(role) };
 
         let inner = Rect::new(area.x + 1, area.y + 1, area.width - 2, area.height - 2);
@@ -60,7 +60,7 @@ impl<'a> PaneBorder<'a> {
         let appearance = self.appearance;
         let (title, style) = if self.is_highlighted {
             let title = truncate(appearance, self.title, (top_edge.width - TITLE_PADDING - MARKER_COLUMNS).into());
-            (format!(" {} {title} ", appearance.glyph(Glyph::Chosen)), appearance.filled(StyleRole::HIGHLIGHT))
+            (format!(" {} {title} ", appearance.glyph(Glyph::Chosen)), appearance.filled(StyleRole::Highlight))
         } else {
             let title = truncate(appearance, self.title, (top_edge.width - TITLE_PADDING).into());
             (format!(" {title} "), appearance.style(StyleRole::Title))

@@ -82,7 +82,7 @@ impl Picture {
         encoded.strip_prefix(HOME).unwrap_or(&encoded).to_owned() + "\n"
     }
 
-    /// Whether a cell is struck out. [`ResolvedStyle`] is released, so it cannot say that.
+    /// Whether a cell is struck out.
     pub fn is_struck_out(&self, x: u16, y: u16) -> bool {
         self.0[(x, y)].modifier.contains(Modifier::CROSSED_OUT)
     }

@@ -134,7 +134,7 @@ fn build_trace(check: Check, finding: &Finding, trial: &Trial, observations: &Ob
     builder.trace.observe(Observed {
         ledger_known: observations.counted_effects(trial).is_some() && trial.problem.is_none(),
         // The probe does not know what the service promises to do with keys.
-        promise_known: false,
+        contract_known: false,
         tasks_missing,
         notes: vec![Text::new(&format!("{check}: {}: {}.", finding.status, finding.summary)), Text::new(ESTIMATES)],
         // The remaining fields say that nothing else was hidden from the probe.

@@ -51,7 +51,7 @@ fn each_earlier_puzzle_has_its_own_solutions_and_four_need_two_moves() {
     let mut table = Vec::new();
     let mut all: Vec<BTreeSet<String>> = Vec::new();
     let mut with_two_moves = 0;
-    for challenge in challenges_of(FIRST_WITH_RULES).iter().filter(|one| one.kind != Kind::Mend) {
+    for challenge in challenges_of(FIRST_WITH_RULES).iter().filter(|one| one.kind != Kind::Fix) {
         let name = &challenge.name;
         let played = best_solutions(challenge);
         let searched = challenge.best_moves().map(|moves| moves.count());
@@ -75,7 +75,7 @@ fn a_harness_that_sends_once_is_not_said_to_resend() {
     let mut once = file("10-pinned-key");
     once["scenario"]["strategy"]["keyLifetime"] = "0s".into();
 
-    let feedback = submit_unchanged(&read(&once)).told;
+    let feedback = submit_unchanged(&read(&once)).feedback;
 
     assert_ends_with(&feedback, "sends it only once.");
     assert_lacks(&feedback, "resends");
@@ -142,7 +142,7 @@ fn a_run_beyond_the_rules_is_acknowledged_but_solves_nothing() {
         let grade = challenge.judge_run(&run).expect(feedback);
 
         assert_grade(&grade, Mark::Unsolved);
-        assert_ends_with(&grade.told, feedback);
+        assert_ends_with(&grade.feedback, feedback);
     }
 }
 
@@ -169,8 +169,8 @@ fn the_claim_of_impossibility_follows_the_goal() {
     let claim = submit_unchanged(&challenge);
 
     assert_grade(&claim, Mark::Best);
-    assert_contains(&claim.told, "causes a false report");
-    assert_contains(&claim.told, "up to 1 h");
+    assert_contains(&claim.feedback, "causes a false report");
+    assert_contains(&claim.feedback, "up to 1 h");
 }
 
 #[test]
@@ -181,5 +181,5 @@ fn a_false_report_after_the_last_attempt_does_not_hide_a_crash() {
     let grade = submit_unchanged(&read(&level));
 
     assert_grade(&grade, Mark::Unsolved);
-    assert_contains(&grade.told, "crashes");
+    assert_contains(&grade.feedback, "crashes");
 }

@@ -33,8 +33,8 @@ pub(crate) enum Mark {
 
 #[track_caller]
 pub(crate) fn assert_grade(grade: &Grade, expected: Mark) {
-    assert_eq!(grade.score.is_some(), expected != Mark::Unsolved, "expected {expected:?}: {}", grade.told);
-    assert_eq!(grade.at_par, expected == Mark::Best, "expected {expected:?}: {}", grade.told);
+    assert_eq!(grade.score.is_some(), expected != Mark::Unsolved, "expected {expected:?}: {}", grade.feedback);
+    assert_eq!(grade.at_par, expected == Mark::Best, "expected {expected:?}: {}", grade.feedback);
 }
 
 pub(crate) fn read(file: &Value) -> Challenge {
@@ -135,7 +135,7 @@ fn fixes(challenge: &Challenge) -> Vec<(String, RunSpec)> {
 fn every_best_fix_pins_the_key_and_no_two_challenges_share_one() {
     let mut table = Vec::new();
     let mut all: Vec<BTreeSet<String>> = Vec::new();
-    for challenge in built_in().iter().filter(|one| one.kind == Kind::Mend) {
+    for challenge in built_in().iter().filter(|one| one.kind == Kind::Fix) {
         let name = &challenge.name;
         assert!(!challenge.initial_run().simulate().unwrap().worst().is_honest(), "{name} starts with its duplicate");
 
@@ -194,7 +194,7 @@ fn a_lifetime_without_a_margin_gets_no_best_mark() {
         let grade = challenge.judge_fix_or_claim(&RunSpec::from_json(&fix.to_string()).unwrap()).grade;
 
         assert_grade(&grade, mark);
-        assert_contains(&grade.told, feedback);
+        assert_contains(&grade.feedback, feedback);
     }
 }
 
@@ -286,7 +286,7 @@ fn a_fix_that_fails_an_ordinary_event_solves_its_level_but_not_at_par() {
 
     assert_grade(&pinned.grade, Mark::Best);
     assert_grade(&with_lookup.grade, Mark::Solved);
-    assert_contains(&with_lookup.grade.told, "buys it again");
+    assert_contains(&with_lookup.grade.feedback, "buys it again");
     assert_grade(&hopeful.grade, Mark::Solved);
     assert!(hopeful.failure_outside_moves.unwrap().spec().simulate().unwrap().ledger().is_empty());
 }

@@ -169,7 +169,7 @@ fn every_earlier_file_can_be_played_to_its_best_mark() {
     let challenges =
         paths.into_iter().map(|path| (Challenge::from_json(&std::fs::read_to_string(&path).unwrap()).unwrap(), path));
     // The task of the others is to change a strategy, which is no game.
-    let games: Vec<_> = challenges.filter(|(challenge, _)| challenge.kind != Kind::Mend).collect();
+    let games: Vec<_> = challenges.filter(|(challenge, _)| challenge.kind != Kind::Fix).collect();
     assert!(!games.is_empty());
 
     for (challenge, path) in sampled(games, 37) {

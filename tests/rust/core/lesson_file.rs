@@ -306,7 +306,7 @@ fn the_lessons_task_applies_to_runs_that_name_none() {
 fn panes_have_their_names_on_screen_and_their_older_names() {
     let file = with(&[("/chapters/0/beats/0/focus", json!(["in-flight", "wire", "timeline", "ladder"]))]);
     let talk = Lesson::from_json(&file.to_string()).unwrap();
-    assert_eq!(talk.beats[0].staging.page.focus, [Pane::Wire, Pane::Wire, Pane::Ladder, Pane::Ladder]);
+    assert_eq!(talk.beats[0].staging.page.focus, [Pane::InFlight, Pane::InFlight, Pane::Timeline, Pane::Timeline]);
 }
 
 #[test]

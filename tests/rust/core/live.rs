@@ -10,7 +10,7 @@ use retryscope::model::strategy::Verify;
 use retryscope::model::{AgentId, Contract, Fault, Scenario, SimDuration, Strategy, Text, Time, gallery};
 use retryscope::sim::alternatives::alternatives;
 use retryscope::sim::details::topics::by_topic;
-use retryscope::sim::live::{FaultSchedule, Found, Full, Live, Newest, Outgoing, Query, UpstreamOutcome};
+use retryscope::sim::live::{FaultSchedule, Found, Full, LiveSimulator, Newest, Outgoing, Query, UpstreamOutcome};
 use retryscope::sim::simulate;
 use retryscope::trace::story::sentence;
 use retryscope::trace::world::Gap;
@@ -45,7 +45,7 @@ fn observations_of(trace: &Trace) -> Observations {
             EventKind::ArrivedToNobody(_) => seen.to_nobody += 1,
             EventKind::Arrived(id) => match trace.message(id).payload {
                 Payload::Response { call, answer, .. } => seen.answers.push((event.at, call, answer)),
-                Payload::Finding { to, found, .. } => {
+                Payload::LookupResult { to, found, .. } => {
                     seen.findings.push((event.at, lookup_number(trace, to), Ok(found)));
                 }
                 Payload::LookupFailed { to } => seen.findings.push((event.at, lookup_number(trace, to), Err("failed"))),
@@ -75,8 +75,8 @@ struct Client {
 }
 
 /// Replays a simulated run's client messages into a live run.
-fn replayed(scenario: &Scenario, trace: &Trace) -> (Live, Observations) {
-    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 100_000);
+fn replayed(scenario: &Scenario, trace: &Trace) -> (LiveSimulator, Observations) {
+    let mut live = LiveSimulator::new(scenario.clone(), FaultSchedule::AsPlanned, 100_000);
     let mut clients: BTreeMap<AgentId, Client> = BTreeMap::new();
     let mut last_report = Time::ZERO;
     for event in trace.events() {
@@ -187,7 +187,7 @@ fn a_loss_is_emitted_once_no_response_can_arrive() {
     let strategy = Strategy::presets()[0].clone();
     for (fault, lost) in [("none", 0), ("lost-ack", 1), ("lost-request", 1), ("service-crash", 1), ("redelivery", 0)] {
         let scenario = Scenario::new(strategy.clone(), Fault::preset(fault).expect("a preset"));
-        let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
+        let mut live = LiveSimulator::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
         live.advance(Time::ZERO).request(AgentId::default(), None, args_of(&scenario), false).expect("room");
         live.advance(Time::from_ms(60_000));
         let told = std::iter::from_fn(|| live.take_outgoing());
@@ -203,7 +203,8 @@ fn a_loss_is_emitted_once_no_response_can_arrive() {
         (r#"{"lookup": 1, "response": "lose"}"#, 2, &lookup),
     ] {
         let text = format!(r#"{{"strategy": "naive-retry", "fault": [{fault}]}}"#);
-        let mut live = Live::new(Scenario::from_json(&text).expect("a scenario"), FaultSchedule::AsPlanned, 1_000);
+        let mut live =
+            LiveSimulator::new(Scenario::from_json(&text).expect("a scenario"), FaultSchedule::AsPlanned, 1_000);
         if fault.contains("call") {
             let args = args_of(live.trace().scenario());
             live.advance(Time::ZERO).request(AgentId::default(), None, args, false).expect("room");
@@ -225,7 +226,7 @@ fn a_loss_is_emitted_once_no_response_can_arrive() {
 fn faults_follow_the_schedule_or_the_armed_fault() {
     let strategy = Strategy::presets()[0].clone();
     let scenario = Scenario::new(strategy, Fault::preset("lost-ack").expect("a preset"));
-    let lost = |live: &mut Live| {
+    let lost = |live: &mut LiveSimulator| {
         for n in 0..12 {
             live.advance(Time::from_ms(n)).request(AgentId::default(), None, args_of(&scenario), false).expect("room");
         }
@@ -234,7 +235,7 @@ fn faults_follow_the_schedule_or_the_armed_fault() {
         let lost = |outgoing| if let Outgoing::Lost { call } = outgoing { Some(call) } else { None };
         told.filter_map(lost).collect::<Vec<_>>()
     };
-    let live = |when| Live::new(scenario.clone(), when, 1_000);
+    let live = |when| LiveSimulator::new(scenario.clone(), when, 1_000);
     assert_eq!(lost(&mut live(FaultSchedule::AsPlanned)), [1]);
     let mut every = live(FaultSchedule::Every(4));
     assert_eq!(lost(&mut every), [4, 8, 12]);
@@ -242,7 +243,7 @@ fn faults_follow_the_schedule_or_the_armed_fault() {
     assert_eq!(named, [4, 8, 12], "the plan lists the injected faults");
     assert_eq!(lost(&mut live(FaultSchedule::Chance(1.0))).len(), 12);
     assert_eq!(lost(&mut live(FaultSchedule::Chance(0.0))).len(), 0);
-    let mut long = Live::new(scenario.clone(), FaultSchedule::Every(1), 10_000);
+    let mut long = LiveSimulator::new(scenario.clone(), FaultSchedule::Every(1), 10_000);
     for n in 0..=Fault::LONGEST_PLAN as u64 {
         long.advance(Time::from_ms(n)).request(AgentId::default(), None, args_of(&scenario), false).expect("room");
     }
@@ -267,7 +268,7 @@ fn faults_follow_the_schedule_or_the_armed_fault() {
 
 /// A run that is looked at long after its last event.
 #[derive(Debug)]
-struct LongAfter(Arc<Live>);
+struct LongAfter(Arc<LiveSimulator>);
 
 impl Feed for LongAfter {
     fn catch_up(&mut self, trace: &mut Trace, _: &mut u32) -> Time {
@@ -291,7 +292,7 @@ fn the_screen_says_why_a_client_was_charged_twice_and_goes_on_saying_so() {
         network: Network { latency: SimDuration::ZERO },
         ..Scenario::new(Strategy::presets()[0].clone(), fault)
     };
-    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
+    let mut live = LiveSimulator::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
     let agent = AgentId::default();
     let at = Time::from_ms;
     let call = live
@@ -327,7 +328,7 @@ fn the_screen_says_why_a_client_was_charged_twice_and_goes_on_saying_so() {
 #[test]
 fn charges_are_counted_after_the_trace_is_full() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 50);
+    let mut live = LiveSimulator::new(scenario.clone(), FaultSchedule::AsPlanned, 50);
     for n in 0..1_000 {
         live.advance(Time::from_ms(n))
             .request(AgentId::default(), Some(&format!("key {n}")), args_of(&scenario), false)
@@ -345,14 +346,14 @@ fn charges_are_counted_after_the_trace_is_full() {
 }
 
 /// Two calls with one key, one without, and a pre-existing charge.
-fn busy() -> (Live, [retryscope::model::task::Args; 2]) {
+fn busy() -> (LiveSimulator, [retryscope::model::task::Args; 2]) {
     let text = r#"{"strategy": "naive-retry", "fault": "none",
                    "contract": {"reads": {"byKey": true}, "ledger": [{"customer": "acme", "amountCents": 4900}]}}"#;
     let scenario = Scenario::from_json(text).expect("a scenario");
     let mut other = args_of(&scenario).map().clone();
     other.insert("customer".to_owned(), "bo".into());
     let args = [args_of(&scenario), retryscope::model::task::Args::new(other).expect("arguments")];
-    let mut live = Live::new(scenario, FaultSchedule::AsPlanned, 1_000);
+    let mut live = LiveSimulator::new(scenario, FaultSchedule::AsPlanned, 1_000);
     for (secs, key, n) in [(1, Some("a"), 0), (5, Some("a"), 0), (10, None, 1)] {
         live.advance(Time::from_ms(secs * 1_000))
             .request(AgentId::default(), key, args[n].clone(), false)
@@ -374,7 +375,7 @@ fn a_charge_without_a_customer_matches_no_customer() {
 }
 
 /// The result of a lookup at `at` ms.
-fn found(live: &mut Live, at: u64, query: &Query) -> Found {
+fn found(live: &mut LiveSimulator, at: u64, query: &Query) -> Found {
     live.advance(Time::from_ms(at)).look(AgentId::default(), query).expect("room");
     live.advance(Time::from_ms(at + 5_000));
     let out = std::iter::from_fn(|| live.take_outgoing()).last();
@@ -415,7 +416,7 @@ fn a_lookup_finds_what_the_list_shows() {
         assert_eq!(count, listed.len());
         // The trace shows the result that the client received.
         let told = live.trace().messages().next_back().expect("an answer").payload;
-        let Payload::Finding { found, more, .. } = told else { panic!("{told:?}") };
+        let Payload::LookupResult { found, more, .. } = told else { panic!("{told:?}") };
         assert_eq!((found, more), (first.first().copied(), listed.len() > 1), "{query:?}");
     }
 }
@@ -425,8 +426,8 @@ fn a_lookup_that_finds_both_charges_updates_the_belief() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[1].clone());
     let agent = AgentId::default();
     let at = Time::from_ms;
-    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
-    let believes = |live: &Live| {
+    let mut live = LiveSimulator::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
+    let believes = |live: &LiveSimulator| {
         let world = Snapshot::at(live.trace(), live.trace().end());
         (live.charges().len(), world.belief(), world.gap_of(agent))
     };
@@ -473,7 +474,7 @@ fn a_run_ends_when_idle_or_at_the_horizon() {
     // The response arrives at 4 s.
     for (horizon, ended, under_way) in [(3, 3, 1), (60, 4, 0)] {
         let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-        let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
+        let mut live = LiveSimulator::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
         live.advance(Time::ZERO).request(AgentId::default(), None, args_of(&scenario), false).expect("room");
         live.finish(Time::from_ms(horizon * 1_000));
         let last = live.trace().events().last().expect("the end");
@@ -490,7 +491,7 @@ fn the_capacity_error_lists_the_limits() {
 #[test]
 fn a_lost_response_is_resent_once() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::preset("lost-ack").expect("a preset"));
-    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
+    let mut live = LiveSimulator::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000);
     let secs = |secs: u64| Time::from_ms(secs * 1_000);
     assert_eq!(live.next_wake(), None);
     live.advance(secs(0)).request(AgentId::default(), None, args_of(&scenario), false).expect("room");
@@ -554,7 +555,7 @@ fn a_live_run_enforces_its_limits() {
     let agent = AgentId::default();
     let secs = |secs: u64| Time::from_ms(secs * 1_000);
     // All but the last thousand have reached the upstream.
-    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 0).with_upstream();
+    let mut live = LiveSimulator::new(scenario.clone(), FaultSchedule::AsPlanned, 0).with_upstream();
     for n in 0..20_000 {
         live.advance(secs(n / 1_000 * 3)).request(agent, None, args_of(&scenario), false).expect("room");
     }
@@ -562,7 +563,7 @@ fn a_live_run_enforces_its_limits() {
     assert_eq!(live.advance(secs(57)).request(agent, None, args_of(&scenario), false), Err(Full));
     assert_eq!(live.advance(secs(57)).look(agent, &Query::All), Err(Full));
 
-    let mut live = Live::new(scenario, FaultSchedule::AsPlanned, 0);
+    let mut live = LiveSimulator::new(scenario, FaultSchedule::AsPlanned, 0);
     let text = "x".repeat(1 << 20);
     let args = |n: u64| serde_json::json!({"n": n, "text": text}).as_object().cloned().expect("an object");
     let args = |n: u64| retryscope::model::task::Args::new(args(n)).expect("arguments");
@@ -573,7 +574,7 @@ fn a_live_run_enforces_its_limits() {
 #[test]
 fn the_verdict_becomes_unknown_even_past_the_warning_limit() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-    let mut live = Live::new(scenario, FaultSchedule::AsPlanned, 0);
+    let mut live = LiveSimulator::new(scenario, FaultSchedule::AsPlanned, 0);
     (0..100).for_each(|n| live.warn(&n.to_string()));
     assert!(live.trace().knows_ledger());
     live.warn("1");
@@ -584,10 +585,10 @@ fn the_verdict_becomes_unknown_even_past_the_warning_limit() {
 #[test]
 fn requests_are_forwarded_and_responses_returned() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-    let mut live = Live::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000).with_upstream();
+    let mut live = LiveSimulator::new(scenario.clone(), FaultSchedule::AsPlanned, 1_000).with_upstream();
     let agent = AgentId::default();
     let secs = |secs: u64| Time::from_ms(secs * 1_000);
-    let told = |live: &mut Live, at| {
+    let told = |live: &mut LiveSimulator, at| {
         live.advance(secs(at));
         std::iter::from_fn(|| live.take_outgoing()).collect::<Vec<_>>()
     };
@@ -631,7 +632,7 @@ fn requests_are_forwarded_and_responses_returned() {
     assert_eq!((live.upstream_in_flight(), live.waiting()), (1, 1));
     // After a lost response, the client waits until it disconnects.
     let lossy = Scenario { fault: Fault::preset("lost-ack").expect("a preset"), ..scenario.clone() };
-    let mut live = Live::new(lossy, FaultSchedule::AsPlanned, 1_000).with_upstream();
+    let mut live = LiveSimulator::new(lossy, FaultSchedule::AsPlanned, 1_000).with_upstream();
     live.advance(secs(0)).request(agent, None, args_of(&scenario), false).expect("room");
     let request = work(&told(&mut live, 2));
     live.advance(secs(3)).commit_upstream(request, 1, false);
@@ -656,7 +657,7 @@ fn suspended_faults_wait_for_the_restart_under_every_schedule() {
         (FaultSchedule::AsPlanned, 3, vec![4]),
         (FaultSchedule::AsPlanned, 0, vec![1]),
     ] {
-        let mut live = Live::new(scenario.clone(), schedule, 1_000);
+        let mut live = LiveSimulator::new(scenario.clone(), schedule, 1_000);
         live.suspend_faults();
         for sent in 0..suspended_calls + 2 {
             if sent == suspended_calls {
@@ -674,7 +675,7 @@ fn suspended_faults_wait_for_the_restart_under_every_schedule() {
 #[test]
 fn a_live_run_can_keep_every_event() {
     let scenario = Scenario::from_json(r#"{"strategy": "naive-retry", "fault": "none"}"#).unwrap();
-    let mut live = Live::new(scenario, FaultSchedule::AsPlanned, usize::MAX);
+    let mut live = LiveSimulator::new(scenario, FaultSchedule::AsPlanned, usize::MAX);
     live.report(AgentId::default(), Report::Failed);
     assert!(live.trace().events().iter().any(|event| matches!(event.what, EventKind::Reported(_))));
 }

@@ -30,7 +30,7 @@ fn a_fix_with_a_skipped_run_solves_no_challenge() {
 
     assert!(grade(3).score.is_some());
     let skipped = grade(1000);
-    assert_eq!(skipped.told, "Unknown: some runs had too many events. Allow fewer attempts.");
+    assert_eq!(skipped.feedback, "Unknown: some runs had too many events. Allow fewer attempts.");
     assert_eq!(skipped.score, None);
 }
 

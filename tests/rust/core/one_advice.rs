@@ -181,7 +181,7 @@ fn every_command_gives_the_same_changes_and_recommends_only_commands_that_run() 
         }
 
         let run = file.simulate().expect("a short run");
-        let said = Why::new(&run, run.end()).said.expect("a fix");
+        let said = Why::new(&run, run.end()).fix_text.expect("a fix");
         assert!(said.replace('\n', " ").starts_with(&expected.join(" ")), "{said}\n{expected:?}");
 
         for command in [&checked, &advised, &searched].into_iter().flat_map(|output| commands_in(output)) {

@@ -62,7 +62,7 @@ fn search_tab(scenario: &Scenario) -> Option<Scenario> {
     app.perform(Action::SearchAndMap);
     app.finish_tasks();
     assert!(app.search_screen().search.task.is_result_complete());
-    Some(app.search_screen().search.failing_run()?.to_scenario())
+    Some(app.search_screen().search.failing_run()?.base_scenario().clone())
 }
 
 fn failure(scenario: &Scenario) -> Option<Failure> {
@@ -215,11 +215,11 @@ fn a_fix_it_challenge_needs_a_key_that_survives_a_crash() {
         submit(&challenge, &Scenario { strategy: read(&file(strategy)).strategy, ..start(&challenge) })
     };
     let lost = grade(&per_run());
-    assert!(lost.score.is_none() && lost.told.contains("restarts with a new key"), "{}", lost.told);
+    assert!(lost.score.is_none() && lost.feedback.contains("restarts with a new key"), "{}", lost.feedback);
     let saved = json!({"at": "2s", "resumeAfter": "5s", "key": "kept", "progress": "lost"});
     assert!(grade(&with(with(per_run(), "crash", saved), "onExhausted", json!("escalate"))).score.is_some());
     // Three failed attempts are beyond the challenge's one fault, but "failed" would still be a guess.
     let fails = grade(&json!({"key": "per-intent"}));
-    assert!(fails.score.is_none() && fails.told.contains("the outcome is unknown"), "{}", fails.told);
-    assert!(!grade(&json!("pinned-intent-key")).told.contains("But"));
+    assert!(fails.score.is_none() && fails.feedback.contains("the outcome is unknown"), "{}", fails.feedback);
+    assert!(!grade(&json!("pinned-intent-key")).feedback.contains("But"));
 }

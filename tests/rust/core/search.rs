@@ -17,6 +17,7 @@ use retryscope::search::odds::USUAL_CUT;
 use retryscope::search::{Bounds, Chances, Delays, FaultKind, Forbid};
 use retryscope::sim::{Simulator, simulate};
 use retryscope::trace::{Event, EventKind, OutcomeKind, Tally};
+use retryscope_core::report::outline::ReportLength;
 
 use crate::support::effort;
 use crate::support::spec_of;
@@ -52,7 +53,7 @@ fn text((of_lookup, kind, ms): Entry, number: u32) -> String {
         FaultKind::RateLimited => r#""service": {"rate-limited": {"retryAfter": "20s"}}"#.to_owned(),
         FaultKind::Crash => r#""service": "crash""#.to_owned(),
         FaultKind::ResponseLost => r#""response": "lose""#.to_owned(),
-        FaultKind::ResponseLate | FaultKind::FindingLate => format!(r#""response": {{"delay": "{ms}ms"}}"#),
+        FaultKind::ResponseLate | FaultKind::LookupResultLate => format!(r#""response": {{"delay": "{ms}ms"}}"#),
         FaultKind::RequestReset => r#""request": "reset""#.to_owned(),
         FaultKind::ResponseReset => r#""response": "reset""#.to_owned(),
         FaultKind::Leased => r#""request": {"lease": "30s", "deliveries": 3}"#.to_owned(),
@@ -227,7 +228,7 @@ fn critical_delays_cover_every_millisecond() {
             (2, vec![FaultKind::RequestLate, FaultKind::ResponseReset]),
             (2, vec![FaultKind::RequestReset, FaultKind::ResponseLate]),
             // The retry that immediately follows an empty lookup can also have a fault.
-            (3, vec![FaultKind::RequestLost, FaultKind::FindingLate]),
+            (3, vec![FaultKind::RequestLost, FaultKind::LookupResultLate]),
         ];
         for (faults, kinds) in effort::sampled(cases, 4) {
             let entries: Vec<Entry> = kinds

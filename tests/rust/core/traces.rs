@@ -290,7 +290,7 @@ fn a_lookup_and_its_result_have_their_own_alternatives() {
     let lookup = of(|payload| matches!(payload, Payload::Lookup { .. }));
     let answer_lost = ("loses its response".to_owned(), 2);
     assert_eq!(charges(lookup), [on_time.clone(), lost.clone(), answer_lost, late.clone()]);
-    let finding = of(|payload| matches!(payload, Payload::Finding { .. }));
+    let finding = of(|payload| matches!(payload, Payload::LookupResult { .. }));
     assert_eq!(charges(finding), [on_time, lost, late]);
 }
 

@@ -171,7 +171,8 @@ fn the_counterexample_opens_as_a_run_and_is_still_there_on_return() {
     let mut app = opened();
     app.set_clock(Time::from_ms(37_000));
     press(&mut app, "e");
-    let found = app.search_screen().search.failing_run().map(RunSpec::to_scenario).expect("a counterexample");
+    let found =
+        app.search_screen().search.failing_run().map(RunSpec::base_scenario).cloned().expect("a counterexample");
     press(&mut app, "Enter");
     assert_eq!((app.drawn_screen(), app.clock_time()), (Screen::Run, Time::ZERO));
     assert_eq!(app.trace().scenario(), &found);
@@ -180,7 +181,7 @@ fn the_counterexample_opens_as_a_run_and_is_still_there_on_return() {
     // The same strategy, contract and network: nothing is searched again.
     app.key(key("e"));
     assert!(!app.search_screen().search.task.is_running());
-    assert_eq!(app.search_screen().search.failing_run().map(RunSpec::to_scenario), Some(found));
+    assert_eq!(app.search_screen().search.failing_run().map(RunSpec::base_scenario).cloned(), Some(found));
     press(&mut app, "Esc");
     assert_eq!(app.drawn_screen(), Screen::Run);
 }

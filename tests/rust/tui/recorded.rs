@@ -6,7 +6,7 @@ use insta::assert_snapshot;
 use ratatui::style::Color;
 use retryscope::model::task::Args;
 use retryscope::model::{AgentId, Fault, Scenario, Strategy, Time};
-use retryscope::sim::live::{FaultSchedule, Live, Outgoing, UpstreamOutcome};
+use retryscope::sim::live::{FaultSchedule, LiveSimulator, Outgoing, UpstreamOutcome};
 use retryscope::trace::{Report, Trace};
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::lesson::state::LessonState;
@@ -174,7 +174,7 @@ fn resetting_the_lab_closes_why() {
 #[test]
 fn a_live_run_is_not_drawn_beyond_the_clock() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[1].clone());
-    let mut live = Live::new(scenario, FaultSchedule::AsPlanned, 100);
+    let mut live = LiveSimulator::new(scenario, FaultSchedule::AsPlanned, 100);
     live.advance(Time::ZERO).request(AgentId::default(), None, Args::of("acme", 4_900), false).expect("there is room");
     live.advance(Time::from_ms(9_000));
     let mut app = App::showing(live.trace().clone(), LessonState::built_in(), Appearance::default());
@@ -210,7 +210,7 @@ fn the_keys_of_a_lab_do_what_they_say() {
 #[test]
 fn a_charge_for_each_of_two_tasks_is_not_called_wrong() {
     let scenario = Scenario::new(Strategy::presets()[0].clone(), Fault::presets()[0].clone());
-    let mut live = Live::new(scenario, FaultSchedule::AsPlanned, 100).with_upstream();
+    let mut live = LiveSimulator::new(scenario, FaultSchedule::AsPlanned, 100).with_upstream();
     for (customer, secs) in [("acme", 0), ("bolt", 20)] {
         let at = |more: u64| Time::from_ms((secs + more) * 1_000);
         let call = live.advance(at(0)).request(AgentId::default(), Some(customer), Args::of(customer, 4_900), false);
@@ -254,7 +254,8 @@ fn each_customer_counts_as_a_task() {
             "Pin the key",
         ),
     ] {
-        let mut live = Live::new(Scenario::from_json(lost_first).expect("a scenario"), FaultSchedule::AsPlanned, 100);
+        let mut live =
+            LiveSimulator::new(Scenario::from_json(lost_first).expect("a scenario"), FaultSchedule::AsPlanned, 100);
         for ((customer, key), secs) in keys.iter().zip(0..) {
             let live = live.advance(Time::from_ms(secs * 9_000));
             live.request(AgentId::default(), Some(key), Args::of(customer, 4_900), false).expect("there is room");

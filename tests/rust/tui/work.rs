@@ -5,7 +5,7 @@ use retryscope::model::scenario::Network;
 use retryscope::model::strategy::Attempts;
 use retryscope::model::task::Args;
 use retryscope::model::{AgentId, Fault, Scenario, SimDuration, Strategy, Time};
-use retryscope::sim::live::{FaultSchedule, Live};
+use retryscope::sim::live::{FaultSchedule, LiveSimulator};
 use retryscope::trace::{Message, Payload, Trace, work};
 use retryscope_screen::app::App;
 use retryscope_screen::frame::window::SIZE_MIN;
@@ -80,7 +80,7 @@ fn a_step_of_the_clock_costs_the_same_however_long_the_run_is() {
 
 /// A live run at the lab's event limit.
 #[derive(Debug)]
-struct Growing(Live);
+struct Growing(LiveSimulator);
 
 impl Growing {
     fn pay(&mut self) {
@@ -113,7 +113,7 @@ impl Feed for Growing {
 #[test]
 fn the_lab_stays_responsive_at_its_event_limit() {
     let scenario = Scenario { network: Network { latency: SimDuration::ZERO }, ..long(1) };
-    let mut growing = Growing(Live::new(scenario.clone(), FaultSchedule::AsPlanned, EVENTS_KEPT));
+    let mut growing = Growing(LiveSimulator::new(scenario.clone(), FaultSchedule::AsPlanned, EVENTS_KEPT));
     while growing.0.trace().event_count() < EVENTS_KEPT - 200 {
         growing.pay();
     }

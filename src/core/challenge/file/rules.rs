@@ -151,7 +151,7 @@ impl RulesFile {
         if kind != Kind::Break && !self.discouraged_faults.is_empty() {
             return Err(misplaced("bestWithout", "break"));
         }
-        if kind != Kind::Mend && !self.key_lifetimes.is_empty() {
+        if kind != Kind::Fix && !self.key_lifetimes.is_empty() {
             return Err(misplaced("keyLifetimes", "mend"));
         }
         Ok(())
@@ -170,7 +170,7 @@ impl RulesFile {
             return Ok(());
         }
 
-        if kind == Kind::Mend {
+        if kind == Kind::Fix {
             return refuse("tricks", "this rule only applies if kind is \"break\" or \"read\"");
         }
         let replaced_by_tricks = [

@@ -38,7 +38,7 @@ impl PlanSlot {
             Payload::Request { call, copy_of: Some(_), .. } => Self::Copy(call),
             Payload::Response { call, .. } => Self::Response(call),
             Payload::Lookup { number, .. } => Self::Lookup(number),
-            Payload::Finding { to: lookup, .. } | Payload::LookupFailed { to: lookup } => {
+            Payload::LookupResult { to: lookup, .. } | Payload::LookupFailed { to: lookup } => {
                 Self::LookupResult(trace.message_number(lookup))
             }
             Payload::Notice { .. } => return None,

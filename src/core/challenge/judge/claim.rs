@@ -36,9 +36,9 @@ impl Challenge {
             GameSearchResult::Unwinnable { games } => {
                 let games = thousands(games);
                 let trick_limit = counted(self.rules.move_limit, "trick");
-                let plans_feedback = &by_plans.told;
+                let plans_feedback = &by_plans.feedback;
                 let feedback = format!("None of the {games} games with up to {trick_limit} wins. {plans_feedback}");
-                Grade { told: feedback, ..by_plans }
+                Grade { feedback: feedback, ..by_plans }
             }
         }
     }

@@ -57,8 +57,8 @@ impl Resolver {
                 "found a headline on a question, allowed: in its reveal, because the question is the headline";
             self.error(format!("{path}.headline"), message);
         }
-        // Only the three columns can be hidden, and not the timeline (`Pane::Ladder`).
-        if let Some(index) = beat.hide.iter().position(|pane| *pane == Pane::Ladder) {
+        // Only the three columns can be hidden, and not the timeline (`Pane::Timeline`).
+        if let Some(index) = beat.hide.iter().position(|pane| *pane == Pane::Timeline) {
             self.error(format!("{path}.hide[{index}]"), "found \"timeline\", allowed: agent, in-flight or ledger");
         }
 

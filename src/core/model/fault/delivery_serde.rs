@@ -213,7 +213,6 @@ schema!(RequestDelivery, |generator| {
 #[cfg(feature = "schema")]
 impl schemars::JsonSchema for MessageDelivery {
     fn schema_name() -> std::borrow::Cow<'static, str> {
-        // The name in the released schema.
         "ResponseDelivery".into()
     }
 

@@ -67,9 +67,9 @@ impl Drift {
 }
 
 impl RunSpec {
-    /// The scenario that behaves most like this spec. It loses information, so use it only for a public type or a JSON
-    /// field that cannot hold a spec.
-    pub fn to_scenario(&self) -> Scenario {
+    /// The scenario without circumstances, and without a pinned or a hashed key, that behaves most like this run. It
+    /// loses information, so it only describes a run to a reader who knows none of those. Never simulate it.
+    pub fn approximation(&self) -> Scenario {
         // The settings already include each circumstance that only sets a field, such as a restart.
         let mut scenario = Scenario { circumstances: Vec::new(), ..self.settings().clone() };
         scenario.strategies_mut().for_each(|strategy| imitate_hash_and_rewording(strategy, self.rewording()));

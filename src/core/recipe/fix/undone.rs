@@ -10,7 +10,7 @@ use crate::trace::{Event, EventKind, OutcomeKind, Refusal, Trace};
 /// Whether a run failed because the service requires a key that is missing, or rejects any key.
 pub fn fails_because_of_key(trace: &Trace) -> bool {
     let is_about_key = |event: &Event| {
-        matches!(event.what, EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. })
+        matches!(event.what, EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeysUnsupported, .. })
     };
     trace.worst() == OutcomeKind::HonestFailure && trace.events().iter().any(is_about_key)
 }

@@ -58,7 +58,7 @@ const fn status(response: Response) -> Option<u16> {
         Response::Success { .. } => 200,
         Response::Error { .. } => 500,
         Response::Broken { .. } => return None,
-        Response::Refused(Refusal::KeyMissing | Refusal::KeyNotTaken) => 400,
+        Response::Refused(Refusal::KeyMissing | Refusal::KeysUnsupported) => 400,
         Response::Refused(Refusal::InProgress | Refusal::AlreadyUsed) => 409,
         // The key was first used with other arguments.
         Response::Refused(Refusal::KeyReused) => 422,

@@ -113,8 +113,18 @@ pub(super) fn collect_times(
             // After the last report, the run awaits late messages only until the horizon.
             EventKind::Reported(_) => add_time(at + scenario.horizon),
             // All other events imply no further deadlines. They are listed so that a new kind has to be classified.
-            any_event!(Stood | Arrived | ArrivedToNobody | Replayed | Refused | Held | Unheard | Read | ReadFailed)
-            | any_event!(NothingToRead | Remembered | HarnessCrashed)
+            any_event!(
+                ChargeExisted
+                    | Arrived
+                    | ArrivedToNobody
+                    | Replayed
+                    | Refused
+                    | Held
+                    | DroppedInOutage
+                    | Read
+                    | ReadFailed
+            )
+            | any_event!(LookupImpossible | FoundInCache | HarnessCrashed)
             | any_event!(TimedOut | LookupTimedOut | Ended) => {}
         }
     }

@@ -305,7 +305,7 @@ fn start_of_delay(events: &[Event], target: Target, kind: FaultKind, latency: Si
         // A copy's delay counts from the arrival of its original.
         FaultKind::Copied => Some(sent_at + latency),
         // The late message is the service's answer: a call's response, or a lookup's result.
-        FaultKind::ResponseLate | FaultKind::FindingLate => events
+        FaultKind::ResponseLate | FaultKind::LookupResultLate => events
             .iter()
             .find(|event| matches!(event.what, EventKind::Sent(message) if message.answers() == Some(id)))
             .map(|event| event.at),

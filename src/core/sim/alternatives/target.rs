@@ -32,7 +32,7 @@ impl FaultTarget {
             Payload::Lookup { number, .. } => plan_number(number).map(Self::Lookup),
             // No fault applies to a notice of progress or cancellation.
             Payload::Notice { .. } => None,
-            Payload::Response { to, .. } | Payload::Finding { to, .. } | Payload::LookupFailed { to } => {
+            Payload::Response { to, .. } | Payload::LookupResult { to, .. } | Payload::LookupFailed { to } => {
                 Self::of_reply_to(trace, trace.message(to))
             }
         }

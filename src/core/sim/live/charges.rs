@@ -7,9 +7,9 @@
 //! | `simulator.store` | Both | The ids, and the fields that lookups query |
 //!
 //! The earlier charges get the lowest ids. If the scenario's contract lists two, the run's own first charge has the id
-//! with index 2, but is row 0 of [`Live::charges`].
+//! with index 2, but is row 0 of [`LiveSimulator::charges`].
 
-use super::{Charge, Entry, Live};
+use super::{Charge, Entry, LiveSimulator};
 use crate::model::contract::PriorCharge;
 use crate::model::task::Args;
 use crate::model::{AgentId, Time};
@@ -23,7 +23,7 @@ pub(super) struct ChargeRef<'a> {
     at: Time,
 }
 
-impl Live {
+impl LiveSimulator {
     /// Stores the charges from before the run, so that lookups can find them.
     pub(super) fn load_existing_charges(&mut self) {
         for n in 0..self.scenario.contract.ledger.len() {
@@ -31,12 +31,12 @@ impl Live {
             // Charges that a lookup cannot tell apart share this number, such as two charges of $49.00 to `acme`.
             let look_alike_id = Some(self.interner.intern_look_alike(args));
             let charge = self.simulator.store.commit(LedgerRow { look_alike_id, committed_at: None, key: None });
-            self.log_event(AgentId(0), EventKind::Stood { charge });
+            self.log_event(AgentId(0), EventKind::ChargeExisted { charge });
         }
     }
 
     /// The rows of the ledger, one for each charge that was made in this run, in order. Charges from before the run
-    /// have no row, so use [`Live::charge`] to find a charge by its id.
+    /// have no row, so use [`LiveSimulator::charge`] to find a charge by its id.
     pub fn charges(&self) -> &[Entry] {
         &self.recorder.ledger
     }

@@ -8,13 +8,13 @@
 //! action, such as sending a request or handling its arrival. Its events go to the [`LiveRecorder`], which keeps the
 //! trace and the ledger. [`recorder`](super::recorder) has an example.
 
-use super::{Live, LiveRecorder, Outgoing};
+use super::{LiveRecorder, LiveSimulator, Outgoing};
 use crate::model::{AgentId, Participants, TaskId, Time};
 use crate::sim::Run;
 use crate::sim::queue::ScheduledAction;
 use crate::trace::EventKind;
 
-impl Live {
+impl LiveSimulator {
     /// The time of the next scheduled event.
     pub fn next_wake(&self) -> Option<Time> {
         self.simulator.queue.soonest().map(|due| due.at)
@@ -37,7 +37,7 @@ impl Live {
         self.finish_with(horizon, Self::mark_uncharged_tasks_missing);
     }
 
-    /// Like [`Live::finish`], but `judge` decides which tasks never took effect, once the ledger is final.
+    /// Like [`LiveSimulator::finish`], but `judge` decides which tasks never took effect, once the ledger is final.
     pub fn finish_with(&mut self, horizon: Time, judge: impl FnOnce(&mut Self)) {
         self.process_until(horizon);
 
@@ -59,7 +59,7 @@ impl Live {
     }
 
     /// Delivers the messages that are due by `until`, for a caller that will not wait for them in real time. Unlike
-    /// [`Live::advance`], this leaves the clock at the last event.
+    /// [`LiveSimulator::advance`], this leaves the clock at the last event.
     pub fn land(&mut self, until: Time) {
         self.process_until(until);
     }

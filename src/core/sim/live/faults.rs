@@ -10,7 +10,7 @@
 //! The scenario's plan is therefore only the starting point for two others: the plan that the simulator reads, and
 //! the plan that the user sees.
 
-use super::Live;
+use super::LiveSimulator;
 use crate::model::draw::{self, Stream};
 use crate::model::fault::{Call, CallFault, FaultIndex, Outage};
 use crate::model::number::find_or_push;
@@ -36,7 +36,7 @@ pub enum FaultSchedule {
 enum PlanStart {
     /// The plan counts from the run's first call. It was never suspended or restarted.
     FirstCall,
-    /// The plan applies to no call until [`Live::restart_faults`].
+    /// The plan applies to no call until [`LiveSimulator::restart_faults`].
     Suspended,
     /// The plan skips this many calls. After one login, the plan's call 1 is the real call 2.
     AfterCalls(u32),
@@ -57,7 +57,7 @@ pub(super) struct LiveFaults {
     shown_in_trace: ShownFault,
 }
 
-impl Live {
+impl LiveSimulator {
     /// Decides which entry of `simulator_plan` applies to a call, if any.
     pub(super) fn choose_fault(&mut self, call: u32) -> FaultIndex {
         let index = FaultIndex::new(match self.faults.armed.take() {
@@ -99,7 +99,7 @@ impl Live {
         self
     }
 
-    /// Suspends the call faults and outages until [`Live::restart_faults`]. Call it before the first request.
+    /// Suspends the call faults and outages until [`LiveSimulator::restart_faults`]. Call it before the first request.
     ///
     /// The faults of lookups still apply.
     pub fn suspend_faults(&mut self) {

@@ -3,7 +3,7 @@
 //!
 //! The rule applies when a confirmation arrives, because a fault may delay or copy it.
 
-use super::Live;
+use super::LiveSimulator;
 use crate::sim::queue::{ScheduledAction, ScheduledEvent};
 use crate::sim::store::StoreDecision;
 use crate::trace::{ChargeId, EventKind, Refusal};
@@ -18,7 +18,7 @@ pub(super) enum ClosedIntent {
     Cancelled,
 }
 
-impl Live {
+impl LiveSimulator {
     /// The charge that a confirmation of this payment intent created.
     pub fn intent_charge(&self, intent: &str) -> Option<ChargeId> {
         if let ClosedIntent::Charged(charge) = self.closed_intents.get(intent)? { Some(*charge) } else { None }

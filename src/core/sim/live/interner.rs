@@ -140,7 +140,7 @@ impl Interner {
 
     /// Translates a client's query into the simulator's numbers, without interning anything.
     ///
-    /// For a page (`Newest`), only the customer is translated. `Live::run_query` then filters by `object` and `after`.
+    /// For a page (`Newest`), only the customer is translated. `LiveSimulator::run_query` then filters by `object` and `after`.
     pub(super) fn lookup_for(&self, query: &Query) -> LookupQuery {
         match query {
             Query::All | Query::Newest(Newest { customer: None, .. }) => LookupQuery::All,

@@ -5,14 +5,14 @@
 //! with the open lookup, and the client gets them when the result arrives at 00:04.
 
 use super::recorder::LookupSummary;
-use super::{Found, Full, LIST_MAX, Live, LiveRecorder, NO_CALL, Newest, OpenLookup, Outgoing, Query};
+use super::{Found, Full, LIST_MAX, LiveRecorder, LiveSimulator, NO_CALL, Newest, OpenLookup, Outgoing, Query};
 use crate::model::AgentId;
 use crate::sim::Run;
 use crate::sim::queue::{LookupResult, ScheduledEvent};
 use crate::sim::service::lookup_lag;
 use crate::trace::{EventKind, MessageId, Payload};
 
-impl Live {
+impl LiveSimulator {
     /// Sends a lookup and returns its message id.
     pub fn look(&mut self, agent: AgentId, query: &Query) -> Result<MessageId, Full> {
         if self.is_full() {

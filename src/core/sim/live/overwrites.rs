@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::Live;
+use super::LiveSimulator;
 use crate::sim::queue::ScheduledEvent;
 use crate::trace::ChargeId;
 
@@ -37,17 +37,17 @@ impl Resources {
 }
 
 /// Says what the next call writes.
-pub fn declare_next_write(live: &mut Live, write: ResourceWrite) {
+pub fn declare_next_write(live: &mut LiveSimulator, write: ResourceWrite) {
     let call = u32::try_from(live.calls() + 1).unwrap_or(u32::MAX);
     live.resources.writes_by_call.insert(call, write);
 }
 
 /// How many requests have overwritten a resource with the same content.
-pub const fn identical_overwrite_count(live: &Live) -> usize {
+pub const fn identical_overwrite_count(live: &LiveSimulator) -> usize {
     live.resources.identical_overwrites
 }
 
-impl Live {
+impl LiveSimulator {
     /// Lets the mock service work on a request. Returns the charge, if it has made a new one.
     pub(super) fn process_request(&mut self, call: u32, due: ScheduledEvent) -> Option<ChargeId> {
         let charges_before = self.charges().len();

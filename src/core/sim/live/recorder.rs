@@ -25,7 +25,7 @@ pub struct Entry {
     pub call: u32,
     /// That call's idempotency key.
     pub key: Option<Key>,
-    /// Its task, as an index into the charges per task, [`Live::charged_each`](super::Live::charged_each).
+    /// Its task, as an index into the charges per task, [`LiveSimulator::charged_each`](super::LiveSimulator::charged_each).
     pub task: TaskId,
 }
 
@@ -125,7 +125,7 @@ impl LiveRecorder {
 
     /// Makes a lookup's result message show the matches of the client's own query.
     fn fill_in_lookup_result(&self, message: &mut Message) {
-        if let Payload::Finding { found, more, .. } = &mut message.payload
+        if let Payload::LookupResult { found, more, .. } = &mut message.payload
             && let Some(lookup) = self.client_lookup_result
         {
             *found = lookup.first_match;
@@ -174,7 +174,9 @@ impl Recorder for LiveRecorder {
                 self.note_loss_or_request_delay(message);
             }
             // No response will come: the service has crashed, is down, or holds the request forever.
-            EventKind::ServiceCrashed { .. } | EventKind::Unheard { .. } | EventKind::Held { until: None, .. } => {
+            EventKind::ServiceCrashed { .. }
+            | EventKind::DroppedInOutage { .. }
+            | EventKind::Held { until: None, .. } => {
                 self.step_losses.has_lost_message = true;
             }
             _ => {}

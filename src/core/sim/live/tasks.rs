@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Live, NO_CALL};
+use super::{LiveSimulator, NO_CALL};
 use crate::model::task::payee;
 use crate::model::{ArgsId, TaskId};
 use crate::sim::queue::SentCall;
@@ -16,7 +16,7 @@ use crate::trace::Key;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum TaskIdentity {
-    /// The number that was passed to [`Live::assign_next_call`].
+    /// The number that was passed to [`LiveSimulator::assign_next_call`].
     Assigned(usize),
     Key(Key),
     Args(ArgsId),
@@ -26,15 +26,15 @@ pub(super) enum TaskIdentity {
 
 #[derive(Debug, Default)]
 pub(super) struct TaskGrouping {
-    /// The task that [`Live::assign_next_call`] gave to each call, if any. Call 1 is at index 0.
+    /// The task that [`LiveSimulator::assign_next_call`] gave to each call, if any. Call 1 is at index 0.
     pub(super) assigned_tasks: Vec<Option<usize>>,
-    /// The limit from [`Live::limit_tasks`].
+    /// The limit from [`LiveSimulator::limit_tasks`].
     task_limit: Option<usize>,
     /// Finds a charged task by any of its identities.
     pub(super) charged_tasks: BTreeMap<TaskIdentity, TaskId>,
 }
 
-impl Live {
+impl LiveSimulator {
     /// Assigns the next call to a task. Without this, the mock service treats each customer as one task.
     pub fn assign_next_call(&mut self, task: usize) {
         // The list has one entry for each call, so first fill in the earlier calls that were not assigned.
@@ -52,7 +52,7 @@ impl Live {
         self.charged_task_of(call).unwrap_or_else(|| self.task_of_unrelated_charge())
     }
 
-    /// The task for a charge that repeats no earlier one. That is a new task, if [`Live::limit_tasks`] allows another.
+    /// The task for a charge that repeats no earlier one. That is a new task, if [`LiveSimulator::limit_tasks`] allows another.
     pub(super) fn task_of_unrelated_charge(&self) -> TaskId {
         // At the limit, one more charge counts as a duplicate of the latest.
         let task_count = self.recorder.charges_per_task.len();

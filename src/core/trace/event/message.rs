@@ -84,7 +84,8 @@ pub enum Payload {
         to: MessageId,
     },
     /// A lookup's result.
-    Finding {
+    #[serde(rename = "finding")]
+    LookupResult {
         /// The lookup.
         to: MessageId,
         /// The first matching charge.
@@ -142,7 +143,8 @@ pub enum Refusal {
     KeyMissing,
     /// The service does not accept keys (HTTP 400).
     #[strum(to_string = "idempotency keys are not accepted")]
-    KeyNotTaken,
+    #[serde(rename = "keyNotTaken")]
+    KeysUnsupported,
     /// Another request with this key is in progress (HTTP 409).
     #[strum(to_string = "a request with this idempotency key is in progress")]
     InProgress,
@@ -179,7 +181,7 @@ impl Response {
                 Refusal::RateLimited { .. } => 429,
                 Refusal::InProgress | Refusal::AlreadyUsed => 409,
                 Refusal::KeyReused => 422,
-                Refusal::KeyMissing | Refusal::KeyNotTaken => 400,
+                Refusal::KeyMissing | Refusal::KeysUnsupported => 400,
             },
         })
     }
@@ -202,7 +204,7 @@ impl Message {
     /// The request or lookup that this message responds to.
     pub const fn answers(&self) -> Option<MessageId> {
         match self.payload {
-            Payload::Response { to, .. } | Payload::Finding { to, .. } | Payload::LookupFailed { to } => Some(to),
+            Payload::Response { to, .. } | Payload::LookupResult { to, .. } | Payload::LookupFailed { to } => Some(to),
             Payload::Request { .. } | Payload::Lookup { .. } | Payload::Notice { .. } => None,
         }
     }

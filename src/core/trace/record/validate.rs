@@ -46,7 +46,7 @@ impl EventValidator<'_> {
         if let Some(id) = event.what.message() {
             match event.what {
                 EventKind::Sent(message) => self.check_new_message(&message, event.at)?,
-                any_event!(Arrived | ArrivedToNobody | Unheard) => self.check_was_sent(id)?,
+                any_event!(Arrived | ArrivedToNobody | DroppedInOutage) => self.check_was_sent(id)?,
                 any_event!(Read | ReadFailed | LookupTimedOut) => self.check_is_lookup(id)?,
                 _ => self.check_is_request(id)?,
             }
@@ -55,7 +55,7 @@ impl EventValidator<'_> {
         // Then check its charge, key and task.
         match event.what {
             // This charge was in the ledger before the run, so the contract must list it.
-            EventKind::Stood { charge } => {
+            EventKind::ChargeExisted { charge } => {
                 self.check_next_charge(charge)?;
                 check_range("charge", charge.number(), 1..=saturating_u32(self.trace.scenario().contract.ledger.len()))
             }
@@ -75,7 +75,7 @@ impl EventValidator<'_> {
             }
             EventKind::Replayed { charge, .. } | EventKind::Read { found: charge, .. } => self.check_charge(charge),
             // These events have nothing more to check.
-            any_event!(Refused | Began | Held | Failed | ServiceCrashed | Unheard | ReadFailed)
+            any_event!(Refused | Began | Held | Failed | ServiceCrashed | DroppedInOutage | ReadFailed)
             | any_event!(TimedOut | LookupTimedOut | Reported | Ended)
             | agent_event!()
             | wire_event!() => Ok(()),
@@ -103,7 +103,7 @@ impl EventValidator<'_> {
             }
             Payload::Lookup { .. } | Payload::Notice { .. } => Ok(()),
             Payload::LookupFailed { to } => self.check_is_lookup(to),
-            Payload::Finding { to, found, .. } => {
+            Payload::LookupResult { to, found, .. } => {
                 self.check_charge(found)?;
                 self.check_is_lookup(to)
             }

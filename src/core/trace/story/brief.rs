@@ -39,7 +39,7 @@ pub fn headline_in(trace: &Trace, at: Time, vocabulary: &impl Vocabulary) -> Str
 const fn importance(event: &Event) -> u8 {
     match event.what {
         EventKind::Ended { .. } => 0,
-        EventKind::Paused { .. } | EventKind::Stood { .. } => 1,
+        EventKind::Paused { .. } | EventKind::ChargeExisted { .. } => 1,
         EventKind::Arrived(_) => 2,
         EventKind::Sent(_) => 3,
         EventKind::AttemptStarted { .. } => 4,
@@ -48,9 +48,14 @@ const fn importance(event: &Event) -> u8 {
         | EventKind::LookupTimedOut { .. }
         | EventKind::Began { .. }
         | EventKind::Resending { .. }
-        | EventKind::NothingToRead { .. } => 6,
-        EventKind::Read { .. } | EventKind::ReadFailed { .. } | EventKind::Held { .. } | EventKind::Unheard { .. } => 7,
-        EventKind::Replayed { .. } | EventKind::Refused { .. } | EventKind::Failed { .. } | EventKind::Remembered => 8,
+        | EventKind::LookupImpossible { .. } => 6,
+        EventKind::Read { .. }
+        | EventKind::ReadFailed { .. }
+        | EventKind::Held { .. }
+        | EventKind::DroppedInOutage { .. } => 7,
+        EventKind::Replayed { .. } | EventKind::Refused { .. } | EventKind::Failed { .. } | EventKind::FoundInCache => {
+            8
+        }
         EventKind::HarnessCrashed { .. }
         | EventKind::HarnessResumed { .. }
         | EventKind::ServiceCrashed { .. }

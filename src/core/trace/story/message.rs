@@ -32,10 +32,10 @@ pub(super) fn narrate_send(trace: &Trace, message: &Message, event: &Event) -> S
         (Payload::Response { to, answer: Response::Broken { refused: false }, .. }, _) => {
             format!("The connection for {} is reset.", trace.message_label(to))
         }
-        (Payload::Response { .. } | Payload::Finding { .. }, Delivery::Arrives(_)) => {
+        (Payload::Response { .. } | Payload::LookupResult { .. }, Delivery::Arrives(_)) => {
             format!("The service sends {label}{delay}.")
         }
-        (Payload::Response { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. }, Delivery::Lost) => {
+        (Payload::Response { .. } | Payload::LookupResult { .. } | Payload::LookupFailed { .. }, Delivery::Lost) => {
             format!("{} is lost. The agent will never see it.", capital(&label))
         }
         (Payload::Notice { attempt, notice: Notice::Progress, .. }, _) => {
@@ -93,7 +93,7 @@ fn narrate_partly_observed(message: &Message, label: &str) -> String {
             format!("{} is on its way. The time it was sent was not observed.", capital(label))
         }
         (Payload::Response { .. }, None) => format!("The service sends {label}. Its arrival was not observed."),
-        (Payload::Notice { .. } | Payload::Finding { .. } | Payload::LookupFailed { .. }, _) => {
+        (Payload::Notice { .. } | Payload::LookupResult { .. } | Payload::LookupFailed { .. }, _) => {
             format!("{} was observed at one end only.", capital(label))
         }
     }
@@ -147,11 +147,11 @@ pub(super) fn narrate_arrival(trace: &Trace, id: MessageId, effect: &Effect) -> 
             format!("{receiver} learns that the connection for {} {how}", what_failed(attempt, to))
         }
         Payload::LookupFailed { .. } => "The agent learns that the lookup failed.".to_owned(),
-        Payload::Finding { found: Some(charge), more, .. } => {
+        Payload::LookupResult { found: Some(charge), more, .. } => {
             let more = if more { ", and that it is not the only one" } else { "" };
             format!("The agent learns that {} is in the ledger{more}.", trace.effect_id(charge))
         }
-        Payload::Finding { found: None, .. } => {
+        Payload::LookupResult { found: None, .. } => {
             format!("The agent learns that the lookup found no {}.", effect.noun)
         }
     }

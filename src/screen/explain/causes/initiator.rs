@@ -67,9 +67,9 @@ impl<'a> RunHistory<'a> {
                 EventKind::HarnessResumed { progress_kept: false, .. } => restart = Some(event),
                 EventKind::Resending { .. } => agent_or_sdk = RetryInitiator::Sdk,
                 EventKind::AttemptStarted { .. } => agent_or_sdk = RetryInitiator::Agent,
-                EventKind::LookupTimedOut { .. } | EventKind::NothingToRead { .. } => lookup_end = Some(event),
+                EventKind::LookupTimedOut { .. } | EventKind::LookupImpossible { .. } => lookup_end = Some(event),
                 EventKind::Arrived(id) => {
-                    if let Payload::Finding { found: None, .. } | Payload::LookupFailed { .. } =
+                    if let Payload::LookupResult { found: None, .. } | Payload::LookupFailed { .. } =
                         self.trace.message(id).payload
                     {
                         lookup_end = Some(event);

@@ -85,7 +85,7 @@ impl RunHistory<'_> {
     pub(super) fn lookup_failure(self, end: &Event) -> Option<LookupFailure> {
         let (lookup, failure) = match end.what {
             EventKind::LookupTimedOut { lookup } => (lookup, LookupFailure::TimedOut),
-            EventKind::NothingToRead { .. } => return Some(LookupFailure::Impossible),
+            EventKind::LookupImpossible { .. } => return Some(LookupFailure::Impossible),
             EventKind::Arrived(id) => match self.trace.message(id).payload {
                 Payload::LookupFailed { to } => (to, LookupFailure::Error),
                 _ => return None,
@@ -126,7 +126,7 @@ impl RunHistory<'_> {
     }
 
     fn ledger_read_for(self, result: &Message) -> Option<LedgerRead> {
-        let Payload::Finding { to: lookup_id, .. } = result.payload else { return None };
+        let Payload::LookupResult { to: lookup_id, .. } = result.payload else { return None };
         let since_lookup = self.events_after(self.trace.message(lookup_id));
         since_lookup.take_while(|event| event.at <= result.sent_at).find_map(|event| match event.what {
             EventKind::Read { lookup, lag, .. } if lookup == lookup_id => Some(LedgerRead { at: event.at, lag }),

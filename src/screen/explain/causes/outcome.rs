@@ -189,7 +189,7 @@ impl RunHistory<'_> {
         }
 
         // The agent's cache answered the call.
-        if let Some(event) = self.events_at_report(agent).find(|event| event.what == EventKind::Remembered) {
+        if let Some(event) = self.events_at_report(agent).find(|event| event.what == EventKind::FoundInCache) {
             let name = agent_name(trace, agent);
             let clause = format!("{name} took its call for a repeat of an earlier success, and sent nothing");
             return Some(Cause::of_agent(event, &clause));
@@ -318,7 +318,7 @@ impl<'a> RunHistory<'a> {
     fn last_lookup_cause(self, agent: AgentId, missed: Option<&Charge>) -> Option<Cause> {
         self.events_at_report(agent).find_map(|event| {
             let found_nothing = matches!(event.what, EventKind::Arrived(id)
-                if matches!(self.trace.message(id).payload, Payload::Finding { found: None, .. }));
+                if matches!(self.trace.message(id).payload, Payload::LookupResult { found: None, .. }));
             let clause = if !found_nothing {
                 self.lookup_failure(event)?.clause().to_owned()
             } else if let Some(effect) = missed

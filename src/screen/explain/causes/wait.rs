@@ -185,7 +185,7 @@ impl<'a> RunHistory<'a> {
                     };
                     Some(RequestObstacle::new(event.at, at_service, ObstacleKind::ServiceCrashed, clause))
                 }
-                EventKind::Unheard { .. } if is_about_request => {
+                EventKind::DroppedInOutage { .. } if is_about_request => {
                     let clause = format!("the service was down when {name} arrived");
                     Some(RequestObstacle::new(event.at, at_service, ObstacleKind::DroppedInOutage, clause))
                 }

@@ -140,7 +140,9 @@ pub(super) fn current_line(trace: &Trace, now: Time) -> Option<ServiceLineId> {
         return Some(ServiceLineId::Save);
     }
     match latest.what {
-        EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. } => Some(ServiceLineId::Validate),
+        EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeysUnsupported, .. } => {
+            Some(ServiceLineId::Validate)
+        }
         EventKind::Refused { refusal: Refusal::KeyReused, .. } => Some(ServiceLineId::Mismatch),
         EventKind::Refused { refusal: Refusal::InProgress, .. } | EventKind::Held { .. } => {
             Some(ServiceLineId::InProgress)
@@ -150,7 +152,7 @@ pub(super) fn current_line(trace: &Trace, now: Time) -> Option<ServiceLineId> {
         | EventKind::Failed { replayed: true, .. } => Some(ServiceLineId::Replay),
         any_event!(Began | Committed | Failed | ServiceCrashed) => Some(ServiceLineId::Effect),
         // The listing has no line for any other refusal or event.
-        any_event!(Refused | Unheard | Read | ReadFailed | Stood | Ended)
+        any_event!(Refused | DroppedInOutage | Read | ReadFailed | ChargeExisted | Ended)
         | attempt_event!()
         | agent_event!()
         | wire_event!() => None,
@@ -194,7 +196,9 @@ mod tests {
                         EventKind::Replayed { .. } => "return seen.response",
                         EventKind::Held { .. } => "wait()",
                         EventKind::Refused { refusal: Refusal::InProgress | Refusal::AlreadyUsed, .. } => "return 409",
-                        EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. } => "return 400",
+                        EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeysUnsupported, .. } => {
+                            "return 400"
+                        }
                         _ => continue,
                     };
                     let line = lines.iter().find(|line| Some(line.id) == current_line(&trace, action.at)).unwrap();

@@ -84,9 +84,9 @@ fn add_question_and_options(text: &mut TextBlock, input: &PageInput<'_>, questio
         let is_marked = marked_option == Some(index);
         let row = LineBuilder::list_row(appearance, is_marked);
         let row = if is_picked_by_user(lesson, index) {
-            row.styled_text(format!(" {} {} ", index + 1, option.text), appearance.filled(StyleRole::HIGHLIGHT))
+            row.styled_text(format!(" {} {} ", index + 1, option.text), appearance.filled(StyleRole::Highlight))
         } else {
-            row.text(StyleRole::Key, format!(" {} ", index + 1)).text(StyleRole::Text, option.text.to_string())
+            row.text(StyleRole::Highlight, format!(" {} ", index + 1)).text(StyleRole::Text, option.text.to_string())
         };
         text.add_button(with_votes(row, lesson, index, columns), Action::Nth(index));
     }

@@ -40,10 +40,10 @@ const BORDER_ROWS: usize = 2;
 const BOX_COLUMNS: u16 = 4;
 /// The colours of the verbs, in order. Each is the colour that other screens give to the subject of that step.
 const VERB_ROLES: [StyleRole; 4] = [
-    StyleRole::Title,   // An operation ID
-    StyleRole::Other,   // An idempotency key
-    StyleRole::Request, // A request
-    StyleRole::Unknown, // A person
+    StyleRole::Title,          // An operation ID
+    StyleRole::IdempotencyKey, // An idempotency key
+    StyleRole::Request,        // A request
+    StyleRole::Unknown,        // A person
 ];
 
 /// A next step starts with its glyph, which has a space on each side.
@@ -115,7 +115,7 @@ fn step_lines(appearance: Appearance, steps: &[Step], columns: usize) -> Vec<Vec
     let mut lines_by_step = Vec::new();
     for (index, step) in steps.iter().enumerate() {
         let verb = step.verb.as_deref().unwrap_or_default().to_uppercase();
-        let role = if step.verb.is_some() { VERB_ROLES[index % VERB_ROLES.len()] } else { StyleRole::HIGHLIGHT };
+        let role = if step.verb.is_some() { VERB_ROLES[index % VERB_ROLES.len()] } else { StyleRole::Highlight };
         let padding = " ".repeat(verb_columns.saturating_sub(width(&verb)));
 
         let mut lines = wrap_prose(appearance, StyleRole::Title, &step.text, columns.saturating_sub(indent));
@@ -356,6 +356,6 @@ const fn next_step_style(next_step: NextStep) -> (StyleRole, Glyph) {
         NextStep::Completed => (completed.role, completed.glyph),
         NextStep::Failed => (failed.role, failed.glyph),
         NextStep::Unknown => (StyleRole::Unknown, Glyph::Honest),
-        NextStep::Resend => (StyleRole::HIGHLIGHT, Glyph::Resumed),
+        NextStep::Resend => (StyleRole::Highlight, Glyph::Resumed),
     }
 }

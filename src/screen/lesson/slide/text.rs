@@ -190,7 +190,7 @@ fn split_for_qr_code(area: Rect, qr_code: &[Line<'_>]) -> [Rect; 2] {
 /// People copy a link, so it is never cut. If it is too long, it loses its `https://`, which a browser adds again. If
 /// that is not enough, it stays whole, and continues on the next line.
 pub(crate) fn link_lines(appearance: Appearance, link: &str, columns: usize) -> Vec<Line<'static>> {
-    let style = appearance.style(StyleRole::HIGHLIGHT).add_modifier(Modifier::UNDERLINED);
+    let style = appearance.style(StyleRole::Highlight).add_modifier(Modifier::UNDERLINED);
     let mut lines = Vec::new();
     let mut remaining = match link.strip_prefix("https://") {
         Some(short) if width(link) > columns && width(short) <= columns => short,

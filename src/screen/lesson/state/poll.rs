@@ -28,8 +28,8 @@ pub struct Poll {
     pub is_closed: bool,
     /// The index of the option under the cursor. In a room, hands are counted for this option.
     pub choice: Option<usize>,
-    /// The voting round: 0 before discussion, 1 after it. The name is released.
-    pub count: usize,
+    /// The voting round: 0 before discussion, 1 after it.
+    pub round: usize,
     /// Raised hands, by option and round.
     pub hands: Vec<[u16; 2]>,
     /// Phone votes, by option and round.
@@ -49,7 +49,7 @@ pub struct Score {
     /// How many questions the lesson has.
     pub all: usize,
     /// Three totals of hands plus phone votes: `ALL_FIRST_ROUNDS`, `BEFORE_DISCUSSION` and `AFTER_DISCUSSION`. The last
-    /// two cover only the questions that had a second round. The name is released.
+    /// two cover only the questions that had a second round.
     pub hands: [u32; 3],
     /// The right votes among each of those three totals.
     pub hands_right: [u32; 3],
@@ -306,11 +306,11 @@ impl Poll {
     }
 
     pub(crate) const fn round(&self) -> usize {
-        self.count
+        self.round
     }
 
     pub(super) const fn set_round(&mut self, round: usize) {
-        self.count = round;
+        self.round = round;
     }
 
     pub(crate) const fn is_second_round(&self) -> bool {

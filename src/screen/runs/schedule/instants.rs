@@ -125,17 +125,17 @@ fn has_caption(event: &Event) -> bool {
         }
         // These are routine: a message arrives, the agent backs off (`Paused`), or the service reads its ledger.
         // An effect from before the run is no news either, and nor is the end of the run.
-        any_event!(Arrived | ArrivedToNobody | Paused | Read | Stood | Ended) => false,
+        any_event!(Arrived | ArrivedToNobody | Paused | Read | ChargeExisted | Ended) => false,
 
         // All the rest are news.
         // The agent tries, times out or reports.
         any_event!(AttemptStarted | Resending | TimedOut | LookupTimedOut | Reported)
         // The agent skips a lookup or a request, or it crashes and restarts.
-        | any_event!(NothingToRead | Remembered | HarnessCrashed | HarnessResumed)
+        | any_event!(LookupImpossible | FoundInCache | HarnessCrashed | HarnessResumed)
         // The service starts work on a request, makes it wait, or decides it.
         | any_event!(Began | Held | Committed | Replayed | Refused)
         // The service fails, or is down.
-        | any_event!(Failed | ReadFailed | ServiceCrashed | Unheard) => true,
+        | any_event!(Failed | ReadFailed | ServiceCrashed | DroppedInOutage) => true,
     }
 }
 

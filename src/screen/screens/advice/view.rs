@@ -82,7 +82,7 @@ fn wrap_sentence(appearance: Appearance, sentence: &TicketLine, columns: usize) 
         TicketLine::Bullet(item) => ("- ".to_owned(), item),
     };
     let indent = marker.len();
-    let marker = LineBuilder::new(appearance).text(StyleRole::HIGHLIGHT, marker);
+    let marker = LineBuilder::new(appearance).text(StyleRole::Highlight, marker);
     lines::wrap_beside_heading(marker, indent, StyleRole::Text, text, columns)
 }
 
@@ -90,7 +90,7 @@ fn wrap_sentence(appearance: Appearance, sentence: &TicketLine, columns: usize) 
 fn draw_prompt(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, text: &str) -> Rect {
     let height = area.height.saturating_sub(1);
     let last_row = skip_rows(area, height.into());
-    let prompt = lines::wrap_styled(appearance, StyleRole::HIGHLIGHT, text, width_inside_margins(area));
+    let prompt = lines::wrap_styled(appearance, StyleRole::Highlight, text, width_inside_margins(area));
     write_paragraph(frame, last_row, &prompt);
     Rect { height, ..area }
 }

@@ -6,7 +6,7 @@
 //! |---|---|---|---|
 //! | `Break` | Make an agent go wrong | [`game`] | After each move |
 //! | `Read` | Diagnose a result by reproducing it | [`game`] | After each move |
-//! | `Mend` | Fix an agent | The fix-it view, a short list of settings | On [`submit`] |
+//! | `Fix` | Fix an agent | The fix-it view, a short list of settings | On [`submit`] |
 //!
 //! Tab switches between that view and the field [`editor`], in which the player changes the run's fields directly.
 
@@ -100,7 +100,7 @@ fn record_grade_and_request_save(challenges: &mut Challenges) -> ScreenReply {
 }
 
 fn switch_view(challenges: &mut Challenges, edit: &mut Edit) -> ScreenReply {
-    if challenges.selected_challenge().kind == Kind::Mend {
+    if challenges.selected_challenge().kind == Kind::Fix {
         // The fix-it view and the field editor show the same run, so there is nothing to carry over.
         challenges.toggle_field_editor();
         return ScreenReply::Handled;
@@ -257,7 +257,7 @@ fn show_win(challenges: &mut Challenges, edit: &mut Edit) {
 
     // A fix-it challenge has two views: a short list of settings, and an editor for the run's fields. Only the list can
     // announce a win. So if the field editor is open, discard any half-typed text and switch to the list.
-    let is_fix_it_challenge = challenges.selected_challenge().kind == Kind::Mend;
+    let is_fix_it_challenge = challenges.selected_challenge().kind == Kind::Fix;
     if is_fix_it_challenge && !challenges.shows_fix_it_view() {
         edit.typed = None;
         challenges.toggle_field_editor();

@@ -1,6 +1,6 @@
 //! The list of challenges, and the player's progress through it.
 //!
-//! In a fix-it challenge (`Kind::Mend`), the player repairs a strategy by changing its settings. The other kinds are
+//! In a fix-it challenge (`Kind::Fix`), the player repairs a strategy by changing its settings. The other kinds are
 //! played as a game, move by move. A solution is *optimal* if it is at [par](retryscope_core::challenge#terms). For
 //! example, if the par is 1, a win with two tricks solves the challenge, but is not optimal.
 //!
@@ -35,7 +35,7 @@ const PROGRESS_KEYS: &[(&str, &str)] = &[
     ("Hidden retries", "Beneath the agent"),
 ];
 
-/// The public fields here and in [`OpenChallenge`] are released, so they keep their names.
+/// The list of challenges, the progress, and the open challenge.
 #[derive(Debug)]
 pub struct Challenges {
     // ── The list, and the player's progress ──
@@ -216,7 +216,6 @@ impl Challenges {
         &self.all[self.selected_index()]
     }
 
-    /// `choice` is a public field, so it may be out of range.
     fn selected_index(&self) -> usize {
         self.choice.min(self.all.len() - 1)
     }

@@ -37,7 +37,7 @@ use crate::widgets::list;
 
 /// The headline gets blank rows around it only if this many rows remain for the list and the description.
 const ROWS_MIN: usize = 14;
-const SOLVED_BUT_NOT_OPTIMAL: Glyph = Glyph::Fresh;
+const SOLVED_BUT_NOT_OPTIMAL: Glyph = Glyph::Improvable;
 /// The width of the longest name of a kind of challenge.
 const KIND_COLUMNS: usize = 8;
 
@@ -103,7 +103,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, challenges: &Challenges, i
 /// The recipe and the next step, for a player who has solved everything.
 fn ending(appearance: Appearance, columns: usize) -> Vec<Line<'static>> {
     let steps = recipe::STEPS.iter().zip(1..).flat_map(|(step, number)| {
-        let number = LineBuilder::new(appearance).text(StyleRole::Key, number.to_string());
+        let number = LineBuilder::new(appearance).text(StyleRole::Highlight, number.to_string());
         lines::wrap_beside_heading(number, 2, StyleRole::Text, step, columns)
     });
     let next = format!("Run {} for tested code.", recipe::COMMAND);
@@ -165,7 +165,7 @@ fn list_row(appearance: Appearance, row: &Row<'_>, name_columns: usize, columns:
         Mark::Solved => line.glyph(StyleRole::Good, SOLVED_BUT_NOT_OPTIMAL),
         Mark::Unsolved => line.text(StyleRole::Text, " "),
     };
-    let line = line.text(StyleRole::Key, format!("{:>3} ", index + 1));
+    let line = line.text(StyleRole::Highlight, format!("{:>3} ", index + 1));
     let kind_fits = line.width() + name_columns + 1 + KIND_COLUMNS <= columns;
     let line = line.truncated_text(StyleRole::Text, &challenge.name, columns);
     let kind = challenge.kind.word();
@@ -184,7 +184,7 @@ fn description(appearance: Appearance, spec: &Challenge, columns: usize, rows: u
     if let Some(target) = messages::result_to_reproduce_text(spec) {
         paragraphs.push(wrap(StyleRole::Text, &target));
     }
-    let rules = if challenge.kind == Kind::Mend { rules_of_fix(spec) } else { rules_of_game(spec) };
+    let rules = if challenge.kind == Kind::Fix { rules_of_fix(spec) } else { rules_of_game(spec) };
     paragraphs.push(wrap(StyleRole::Text, &rules));
 
     let text_rows: usize = paragraphs.iter().map(Vec::len).sum();

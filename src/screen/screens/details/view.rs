@@ -73,7 +73,7 @@ pub(crate) fn draw(
     if excess_lines > 0 {
         // The notice "5 more lines" takes the last row, and so hides one more line.
         lines.truncate(usize::from(below_headline.height) - 1);
-        lines.push(Line::styled(format!("{} more lines", excess_lines + 1), appearance.style(StyleRole::HIGHLIGHT)));
+        lines.push(Line::styled(format!("{} more lines", excess_lines + 1), appearance.style(StyleRole::Highlight)));
     }
     let shows_stage = excess_lines == 0 && content.shows_outcome;
     preview::draw_text_and_run(frame, below_headline, appearance, &lines, shows_stage.then_some(trace));

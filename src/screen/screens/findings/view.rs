@@ -171,7 +171,7 @@ fn key_bar(appearance: Appearance, can_scroll: bool) -> Line<'static> {
     let keys = [(arrows, "select"), ("Enter", "open")].into_iter().chain(scroll).chain([("q", "quit")]);
     let mut bar = LineBuilder::new(appearance).text(StyleRole::Text, " ");
     for (key, label) in keys {
-        bar = bar.text(StyleRole::Key, key).text(StyleRole::Text, format!(" {label}  "));
+        bar = bar.text(StyleRole::Highlight, key).text(StyleRole::Text, format!(" {label}  "));
     }
     bar.into_line()
 }

@@ -152,7 +152,7 @@ fn prompt(input: &GameInput<'_>, columns: usize) -> Vec<Line<'static>> {
     if let Some((role, notice)) = &input.notice {
         return wrap(*role, notice).collect();
     }
-    if let Some(Grade { told: feedback, .. }) = input.grade {
+    if let Some(Grade { feedback, .. }) = input.grade {
         return wrap(StyleRole::WARNING, feedback).collect();
     }
     if input.state.phase() == GamePhase::Lost {

@@ -112,7 +112,7 @@ fn draw_tall_list(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, lis
         let case_area = Rect { height: free_area.height.min(ROWS_PER_CASE), ..free_area };
         write_all(frame, case_area, [name_line, project_line]);
         if index == selected {
-            let highlight = replacing_modifiers(appearance.filled(StyleRole::HIGHLIGHT));
+            let highlight = replacing_modifiers(appearance.filled(StyleRole::Highlight));
             frame.buffer_mut().set_style(without_left_margin(case_area), highlight);
         }
         free_area = skip_rows(free_area, ROWS_PER_CASE.into());

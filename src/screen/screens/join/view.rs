@@ -61,7 +61,7 @@ fn instructions(appearance: Appearance, input: JoinInput<'_>, columns: u16) -> V
     let JoinInput { phones, workshop_notice, confirmation_prompt } = input;
     let margins = 2;
     let columns = usize::from(columns.saturating_sub(margins));
-    let mut lines = vec![Line::styled(phones.address.clone(), appearance.style(StyleRole::HIGHLIGHT))];
+    let mut lines = vec![Line::styled(phones.address.clone(), appearance.style(StyleRole::Highlight))];
     let who_can_connect = phones.reach;
     lines.extend(wrap_styled(appearance, StyleRole::Text, who_can_connect, columns));
     if let Some(next) = phones.address_choice.as_ref().and_then(AddressChoice::next) {

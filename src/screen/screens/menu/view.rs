@@ -125,7 +125,7 @@ fn draw_screens(frame: &mut Frame<'_>, area: Rect, input: &MenuInput<'_>, select
         write_line(frame, without_left_margin(group_area), &group_name);
         write_line(frame, row_area, &line.into_line());
         if is_selected(row) {
-            frame.buffer_mut().set_style(without_left_margin(row_area), appearance.filled(StyleRole::HIGHLIGHT));
+            frame.buffer_mut().set_style(without_left_margin(row_area), appearance.filled(StyleRole::Highlight));
         }
     }
 }
@@ -140,7 +140,7 @@ fn entry_row(input: &MenuInput<'_>, entry: &MenuEntry, is_selected: bool, column
     // A seat may be a phone, which has no keys.
     let key = if input.view.is_seat() { None } else { keys::key_of(action) };
     LineBuilder::list_row(input.view.appearance, is_selected)
-        .text(dim_if_unavailable(StyleRole::Key), format!(" {}", key.unwrap_or_default()))
+        .text(dim_if_unavailable(StyleRole::Highlight), format!(" {}", key.unwrap_or_default()))
         .pad_to(NAME_COLUMN)
         .text(dim_if_unavailable(StyleRole::Title), entry.name)
         .text_if_fits(dim_if_unavailable(StyleRole::Text), format!(": {description}"), columns)
@@ -148,7 +148,7 @@ fn entry_row(input: &MenuInput<'_>, entry: &MenuEntry, is_selected: bool, column
 
 fn chapters_hint(appearance: Appearance) -> LineBuilder {
     LineBuilder::new(appearance)
-        .text(StyleRole::Key, format!("  {}", appearance.right_arrow()))
+        .text(StyleRole::Highlight, format!("  {}", appearance.right_arrow()))
         .pad_to(NAME_COLUMN)
         .text(StyleRole::Text, "Jump to a part of the lesson")
 }

@@ -41,7 +41,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, lesson: &LessonState, sele
 
     let row = |index: usize, columns: usize| {
         let key = format!(" {}  ", keys::digit_for_index(index));
-        LineBuilder::new(appearance).text(StyleRole::Key, key).truncated_text(
+        LineBuilder::new(appearance).text(StyleRole::Highlight, key).truncated_text(
             StyleRole::Title,
             &chapters[index].title,
             columns,

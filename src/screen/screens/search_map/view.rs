@@ -33,7 +33,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &SearchScreen, inpu
         names::strategy_title(&scenario.strategy),
         wording::service_name(&scenario.contract)
     );
-    let progress = state.task().says();
+    let progress = state.task().progress_text();
     let body = chrome::draw_title_and_footer(frame, area, input, &title, &progress);
 
     let [tab_bar, tab] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(body);
@@ -61,9 +61,9 @@ fn draw_tabs(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>, open: Tab)
     for (tab, n) in Tab::SHOWN.into_iter().zip(1..) {
         let name = format!(" {} ", tab.into_str());
         tab_labels = if tab == open {
-            tab_labels.styled_text(format!(" {n}{name}"), appearance.filled(StyleRole::HIGHLIGHT))
+            tab_labels.styled_text(format!(" {n}{name}"), appearance.filled(StyleRole::Highlight))
         } else {
-            tab_labels.text(StyleRole::Key, format!(" {n}")).text(StyleRole::Text, name)
+            tab_labels.text(StyleRole::Highlight, format!(" {n}")).text(StyleRole::Text, name)
         };
         tab_labels = tab_labels.text(StyleRole::Text, " ");
     }

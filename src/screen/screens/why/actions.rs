@@ -10,7 +10,7 @@ use crate::screens::reply::ScreenReply;
 
 pub(crate) fn act(why: &mut Why, action: Action, trace: &Trace) -> ScreenReply {
     match action {
-        Action::Move(direction @ (Direction::Up | Direction::Down)) => why.step(trace, direction.way()),
+        Action::Move(direction @ (Direction::Up | Direction::Down)) => why.step(direction.way()),
         Action::Move(direction) => why.switch_duplicate(trace, direction.way()),
         Action::Nth(cause_index) => why.select_cause(cause_index),
         Action::Open => return why.fixed_run(trace).map_or(ScreenReply::Handled, ScreenReply::PlayRun),
@@ -31,7 +31,7 @@ pub(crate) fn selectable_count(why: &Why, action: Action) -> usize {
 
 /// The message to show if Enter has no fix to play.
 pub(crate) const fn reason_for_no_fix(why: &Why) -> Option<&'static str> {
-    let Why { said: fix, wrong: failure, .. } = why;
+    let Why { fix_text: fix, wrong: failure, .. } = why;
     match (fix, failure) {
         (Some(_), _) => None,
         (None, Some(_)) => Some("No fix is known for this run."),

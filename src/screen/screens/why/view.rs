@@ -123,7 +123,7 @@ fn add_causes(text: &mut TextBlock, appearance: Appearance, explanation: &Explan
         let number =
             LineBuilder::new(appearance).styled_text(format!(" {} ", index + 1), appearance.filled(StyleRole::WARNING));
         let (label, role) = if why.is_cause_selected(index) {
-            (number.glyph(StyleRole::HIGHLIGHT, Glyph::Chosen), StyleRole::Title)
+            (number.glyph(StyleRole::Highlight, Glyph::Chosen), StyleRole::Title)
         } else {
             (number, StyleRole::Text)
         };

@@ -90,7 +90,7 @@ fn describe_starting_retry(scene: &Scene<'_>) -> Option<String> {
 
     let events = trace.events_at(snapshot.at);
     let found_nothing = events.iter().any(|event| match event.what {
-        EventKind::Arrived(id) => matches!(trace.message(id).payload, Payload::Finding { found: None, .. }),
+        EventKind::Arrived(id) => matches!(trace.message(id).payload, Payload::LookupResult { found: None, .. }),
         _ => false,
     });
     let has_restarted = events.iter().any(|event| matches!(event.what, EventKind::HarnessResumed { .. }));

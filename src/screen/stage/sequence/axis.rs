@@ -106,8 +106,8 @@ impl Stage<'_> {
         let appearance = self.scene.appearance;
         let gutter = self.columns.gutter();
         let title = if usize::from(gutter.width) > "Timeline".len() { "Timeline" } else { "Time" };
-        let style = if self.scene.is_pane_highlighted(Pane::Ladder) {
-            appearance.filled(StyleRole::HIGHLIGHT)
+        let style = if self.scene.is_pane_highlighted(Pane::Timeline) {
+            appearance.filled(StyleRole::Highlight)
         } else {
             appearance.style(StyleRole::Title)
         };

@@ -198,20 +198,20 @@ impl ColumnAreas {
         self.in_flight.inner(Margin::new(0, 1))
     }
 
-    /// Draws the borders and titles, and a question mark in each hidden column. `Pane::Wire` is In flight.
+    /// Draws the borders and titles, and a question mark in each hidden column. `Pane::InFlight` is In flight.
     pub(crate) fn draw(&self, frame: &mut Frame<'_>, scene: &Scene<'_>) {
         let appearance = scene.appearance;
         for (pane, title, area) in [(Pane::Agent, "Agent", self.agent), (Pane::Ledger, "Ledger", self.ledger)] {
             PaneBorder { is_highlighted: scene.is_pane_highlighted(pane), ..PaneBorder::new(appearance, title) }
                 .draw(frame, area);
         }
-        if scene.is_pane_highlighted(Pane::Wire) && self.in_flight.width >= TITLE_WIDTH {
+        if scene.is_pane_highlighted(Pane::InFlight) && self.in_flight.width >= TITLE_WIDTH {
             let title = format!(" {} In flight ", appearance.glyph(Glyph::Chosen));
-            write_centered(frame, self.in_flight, &title, appearance.filled(StyleRole::HIGHLIGHT));
+            write_centered(frame, self.in_flight, &title, appearance.filled(StyleRole::Highlight));
         } else {
             write_centered(frame, self.in_flight, "In flight", appearance.style(StyleRole::Title));
         }
-        for (pane, area) in [(Pane::Agent, self.agent), (Pane::Wire, self.in_flight), (Pane::Ledger, self.ledger)] {
+        for (pane, area) in [(Pane::Agent, self.agent), (Pane::InFlight, self.in_flight), (Pane::Ledger, self.ledger)] {
             if scene.staging.hide.contains(&pane) {
                 draw_question_mark(frame, area.inner(Margin::new(1, 1)), appearance);
             }

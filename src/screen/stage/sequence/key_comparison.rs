@@ -56,7 +56,7 @@ impl Stage<'_> {
     pub(super) fn compares_calls(&self) -> bool {
         match self.highlight {
             // Each comparison puts the keys on the arrows, so it needs the In flight column.
-            Highlight::Keys | Highlight::LargeKeys | Highlight::Arguments => self.shows(Pane::Wire),
+            Highlight::Keys | Highlight::LargeKeys | Highlight::Arguments => self.shows(Pane::InFlight),
             Highlight::None => false,
         }
     }
@@ -294,7 +294,7 @@ struct Comparison {
 }
 
 const SAME: Comparison = Comparison {
-    role: StyleRole::IDEMPOTENCY_KEY,
+    role: StyleRole::IdempotencyKey,
     large_sign: '=',
     beside_large_sign: "the same key",
     single_row_texts: &["= the same key", "= same key", "same key"],

@@ -100,7 +100,7 @@ impl Stage<'_> {
         let columns = self.ledger_text_area(row_index).width.saturating_sub(number_columns);
         let time_columns = self.entry_time(row_index).map_or(0, |time| capped_u16(time.len()) + 1);
         match cell.entry {
-            LedgerEntry::Event(EventKind::Stood { charge } | EventKind::Committed { charge, .. }) => {
+            LedgerEntry::Event(EventKind::ChargeExisted { charge } | EventKind::Committed { charge, .. }) => {
                 let charge = self.scene.trace.ledger().get(charge.index())?;
                 Some(self.effect_entry(row_index, charge, columns, time_columns))
             }

@@ -67,9 +67,10 @@ impl Stage<'_> {
             Payload::Response { answer: Response::Success { .. }, .. } => StyleRole::Response,
             // An error borrows the colour of lost messages.
             Payload::Response { .. } | Payload::LookupFailed { .. } => StyleRole::Lost,
-            Payload::Request { .. } | Payload::Lookup { .. } | Payload::Finding { .. } | Payload::Notice { .. } => {
-                StyleRole::Request
-            }
+            Payload::Request { .. }
+            | Payload::Lookup { .. }
+            | Payload::LookupResult { .. }
+            | Payload::Notice { .. } => StyleRole::Request,
         }
     }
 
@@ -203,7 +204,7 @@ impl Stage<'_> {
                 Some(status) => vec![format!("{status} {long}"), long.to_owned(), status.to_string()],
                 None => vec![long.to_owned(), short.to_owned()],
             },
-            Payload::Finding { .. } | Payload::LookupFailed { .. } | Payload::Notice { .. } => {
+            Payload::LookupResult { .. } | Payload::LookupFailed { .. } | Payload::Notice { .. } => {
                 vec![long.to_owned(), short.to_owned()]
             }
         }

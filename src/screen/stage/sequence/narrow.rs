@@ -177,7 +177,7 @@ fn draw_border(frame: &mut Frame<'_>, area: Rect, run: &NarrowRun<'_>) -> Rect {
     let inside = PaneBorder::new(appearance, &title).draw(frame, Rect { height: area.height - 1, ..area });
     if run.is_selected {
         let tab = format!("[{title}]");
-        write_clipped(frame, (inside.x, area.y), &tab, inside.width.into(), appearance.style(StyleRole::HIGHLIGHT));
+        write_clipped(frame, (inside.x, area.y), &tab, inside.width.into(), appearance.style(StyleRole::Highlight));
     }
 
     let text = inside.inner(Margin::new(rows::padding(inside), 0));

@@ -103,7 +103,7 @@ impl Stage<'_> {
             StageAnchor::Duplicate(id) => rows.position(|row| row.effect() == Some(id)),
         };
         let pane = match anchor {
-            StageAnchor::Arrow(_) => Pane::Wire,
+            StageAnchor::Arrow(_) => Pane::InFlight,
             StageAnchor::Agent(_) | StageAnchor::Step(_) | StageAnchor::Sender(_) => Pane::Agent,
             StageAnchor::Service(_) | StageAnchor::Duplicate(_) => Pane::Ledger,
         };

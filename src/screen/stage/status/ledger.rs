@@ -50,7 +50,7 @@ impl CountState {
         }
 
         // If a page hides the In flight column, the bar must not reveal whether a message is still on its way.
-        let hides_in_flight_column = scene.staging.hide.contains(&Pane::Wire);
+        let hides_in_flight_column = scene.staging.hide.contains(&Pane::InFlight);
         if hides_in_flight_column {
             return Self::SilentlyProvisional;
         }

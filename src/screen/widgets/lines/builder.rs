@@ -84,7 +84,7 @@ impl LineBuilder {
     /// Starts a list row, with a marker if it is selected.
     pub(crate) fn list_row(appearance: Appearance, is_selected: bool) -> Self {
         Self::new(appearance)
-            .text(StyleRole::HIGHLIGHT, if is_selected { appearance.glyph(Glyph::Chosen) } else { " " })
+            .text(StyleRole::Highlight, if is_selected { appearance.glyph(Glyph::Chosen) } else { " " })
     }
 
     pub(crate) fn into_line(self) -> Line<'static> {

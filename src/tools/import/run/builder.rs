@@ -337,7 +337,7 @@ impl<'a> TraceBuilder<'a> {
             ledger_known: self.task.effect_visibility.is_conclusive(),
             report_known: self.task.report.is_some(),
             // A log does not state the service's contract.
-            promise_known: false,
+            contract_known: false,
             unseen: self.half_logged,
             notes: self.task.notes.iter().map(|note| Text::new(note)).collect(),
             ..Observed::whole(source)

@@ -11,7 +11,7 @@
 
 use std::collections::HashSet;
 
-use retryscope_core::sim::live::{FaultSchedule, Live};
+use retryscope_core::sim::live::{FaultSchedule, LiveSimulator};
 
 use super::Setup;
 use crate::evidence::{Fingerprint, Identity, KnownNonWrites, Ledger};
@@ -56,7 +56,7 @@ impl FaultAim {
         call: &Identity,
         detection: WriteDetection,
         ledger: &Ledger,
-        simulator: &mut Live,
+        simulator: &mut LiveSimulator,
     ) {
         // There is nothing to aim if the user has chosen the call, or if every call is a write.
         if self.is_manual || detection == WriteDetection::PaymentApiRoutes {

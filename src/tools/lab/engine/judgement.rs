@@ -12,7 +12,7 @@ mod warnings;
 
 use std::time::Duration;
 
-use retryscope_core::sim::live::Live;
+use retryscope_core::sim::live::LiveSimulator;
 use retryscope_core::trace::{Refusal, Verdict};
 
 use self::ledger_facts::LedgerFacts;
@@ -115,7 +115,7 @@ impl Engine {
 }
 
 /// Only a mock has a contract that the lab knows.
-pub(in crate::lab) fn is_mock(simulator: &Live) -> bool {
+pub(in crate::lab) fn is_mock(simulator: &LiveSimulator) -> bool {
     simulator.trace().knows_contract()
 }
 

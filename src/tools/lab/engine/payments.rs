@@ -2,14 +2,14 @@
 //!
 //! The simulator holds the mock's charges. A client knows the first one as `ch_1`, and the second as `ch_2`.
 
-use retryscope_core::sim::live::{Charge, Live};
+use retryscope_core::sim::live::{Charge, LiveSimulator};
 use retryscope_core::trace::ChargeId;
 
 use super::Engine;
 
 impl Engine {
     /// A charge of the mock payment API, as its client sees it. The trace has the same charge with secrets masked.
-    pub(crate) fn find_charge(&self, select: impl FnOnce(&Live) -> Option<ChargeId>) -> Option<Charge> {
+    pub(crate) fn find_charge(&self, select: impl FnOnce(&LiveSimulator) -> Option<ChargeId>) -> Option<Charge> {
         let state = self.lock();
         state.unmasked_charge(select(&state.simulator)?)
     }

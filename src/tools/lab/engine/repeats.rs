@@ -11,7 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use retryscope_core::model::fault::RequestDelivery;
-use retryscope_core::sim::live::{Entry, Live};
+use retryscope_core::sim::live::{Entry, LiveSimulator};
 use retryscope_core::trace::Verdict;
 
 use super::call_index;
@@ -44,7 +44,7 @@ pub(super) struct Repeats {
 }
 
 impl Repeats {
-    pub(super) fn find(ledger: &Ledger, assessment: &Assessment, simulator: &Live) -> Self {
+    pub(super) fn find(ledger: &Ledger, assessment: &Assessment, simulator: &LiveSimulator) -> Self {
         let suspected_retries = ledger.changed_retries();
         match assessment.verdict {
             Some(Verdict::Duplicate) => {
@@ -65,7 +65,7 @@ impl Repeats {
         }
     }
 
-    fn of_duplicate(confirmed_retries: &[ChangedRetry], ledger: &Ledger, simulator: &Live) -> Self {
+    fn of_duplicate(confirmed_retries: &[ChangedRetry], ledger: &Ledger, simulator: &LiveSimulator) -> Self {
         let pairs_in_trace = repeats_in_trace(simulator);
         let mut calls: BTreeSet<usize> = confirmed_retries.iter().map(|retry| retry.retry_call).collect();
         // The simulator numbers its calls from 1, which `call_index` converts.
@@ -91,7 +91,7 @@ impl Repeats {
 
 /// Pairs a task's first effect with each further effect. A batch request can have several effects although it was
 /// delivered only once, and those effects are not repeats.
-fn repeats_in_trace(simulator: &Live) -> Vec<[&Entry; 2]> {
+fn repeats_in_trace(simulator: &LiveSimulator) -> Vec<[&Entry; 2]> {
     let mut first_by_task = BTreeMap::new();
     let mut pairs = Vec::new();
     for entry in simulator.charges() {
@@ -106,12 +106,12 @@ fn repeats_in_trace(simulator: &Live) -> Vec<[&Entry; 2]> {
 }
 
 /// Whether the call's fault is one that delivers a request more than once.
-pub(super) fn was_redelivered(simulator: &Live, call: u32) -> bool {
+pub(super) fn was_redelivered(simulator: &LiveSimulator, call: u32) -> bool {
     let fault = simulator.trace().scenario().fault.plan.call(call);
     fault.is_some_and(|fault| matches!(fault.request, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. }))
 }
 
-fn effects_of(retry: ChangedRetry, simulator: &Live) -> Option<[&Entry; 2]> {
+fn effects_of(retry: ChangedRetry, simulator: &LiveSimulator) -> Option<[&Entry; 2]> {
     let first = simulator.charges().iter().find(|entry| call_index(entry.call) == retry.first_call)?;
     let second = simulator.charges().iter().find(|entry| call_index(entry.call) == retry.retry_call)?;
     Some([first, second])

@@ -14,7 +14,7 @@
 
 use retryscope_core::model::SimDuration;
 use retryscope_core::model::fault::{CallFault, MessageDelivery, RequestDelivery};
-use retryscope_core::sim::live::Live;
+use retryscope_core::sim::live::LiveSimulator;
 use retryscope_core::trace::{Report, Verdict};
 
 use super::state::EngineState;
@@ -269,7 +269,7 @@ impl EngineState {
 }
 
 /// Whether a fault delays a call's request or response.
-pub(super) fn is_delayed(simulator: &Live, call: u32) -> bool {
+pub(super) fn is_delayed(simulator: &LiveSimulator, call: u32) -> bool {
     let fault = simulator.trace().scenario().fault.plan.call(call);
     fault.is_some_and(|fault| is_delay(fault.response) || delays_request(fault))
 }

@@ -45,7 +45,9 @@ const fn should_retry(response: Response) -> Option<bool> {
     match response {
         Response::Refused(Refusal::InProgress) => Some(true),
         // Resending cannot help if the service objects to the key or to its absence, or replays a stored error.
-        Response::Refused(Refusal::KeyReused | Refusal::AlreadyUsed | Refusal::KeyMissing | Refusal::KeyNotTaken)
+        Response::Refused(
+            Refusal::KeyReused | Refusal::AlreadyUsed | Refusal::KeyMissing | Refusal::KeysUnsupported,
+        )
         | Response::Error { replayed: true } => Some(false),
         _ => None,
     }

@@ -481,7 +481,7 @@ fn defective_retry_advice(kind: DefectKind, context: &AdviceContext<'_>) -> (&'s
 fn refused_key_fix(refusal: Refusal, context: &AdviceContext<'_>) -> Fix {
     match refusal {
         Refusal::KeyMissing if context.misplaced_key_advice.is_some() => Fix::other(&[context.move_key_hint()]),
-        Refusal::KeyNotTaken => Fix::client(&["Send no key to this API.", NEVER_RESEND, REPORT_UNKNOWN]),
+        Refusal::KeysUnsupported => Fix::client(&["Send no key to this API.", NEVER_RESEND, REPORT_UNKNOWN]),
         Refusal::AlreadyUsed => {
             Fix::client(&["This refusal means that an earlier attempt arrived, so look up its result.", REPORT_UNKNOWN])
         }

@@ -12,7 +12,7 @@ mod precedence;
 mod side_requests;
 
 use retryscope_core::model::fault::CallFault;
-use retryscope_core::sim::live::Live;
+use retryscope_core::sim::live::LiveSimulator;
 use retryscope_core::trace::Refusal;
 
 use crate::evidence::Doubt;
@@ -127,6 +127,6 @@ pub(super) enum Problem {
     PartlyObserved,
 }
 
-fn fault_of(simulator: &Live, call: u32) -> Option<&CallFault> {
+fn fault_of(simulator: &LiveSimulator, call: u32) -> Option<&CallFault> {
     simulator.trace().scenario().fault.plan.call(call)
 }

@@ -23,7 +23,7 @@ pub(super) fn all_earlier() -> Vec<Challenge> {
 }
 
 pub(crate) fn start(challenge: &Challenge) -> Scenario {
-    challenge.initial_run().to_scenario()
+    challenge.initial_run().base_scenario().clone()
 }
 
 pub(crate) fn submit(challenge: &Challenge, scenario: &Scenario) -> Grade {
@@ -123,7 +123,7 @@ fn a_strategy_is_unbreakable_or_its_par_is_the_fewest_faults_that_break_it() {
         let certified = submit(&challenge, &start(&challenge));
 
         assert_eq!(fewest_faults_by_search(&challenge), fewest, "{name}");
-        assert_eq!(certified.score.is_some(), fewest.is_none(), "{name}: {}", certified.told);
+        assert_eq!(certified.score.is_some(), fewest.is_none(), "{name}: {}", certified.feedback);
     }
 }
 
@@ -142,12 +142,12 @@ fn the_true_run_solves_every_diagnosis() {
 
 #[test]
 fn every_fix_starts_with_a_flaw_that_can_be_fixed() {
-    for challenge in effort::sampled(earlier_of_kind(Kind::Mend), 3) {
+    for challenge in effort::sampled(earlier_of_kind(Kind::Fix), 3) {
         let name = &challenge.name;
 
         let begins = submit(&challenge, &start(&challenge));
 
-        assert!(!begins.at_par, "{name} starts incorrect or suboptimal: {}", begins.told);
+        assert!(!begins.at_par, "{name} starts incorrect or suboptimal: {}", begins.feedback);
         if let Some(plan) = begins.counterexample {
             let scenario = Scenario { fault: Fault { plan, ..start(&challenge).fault }, ..start(&challenge) };
             let worst = simulate(&scenario).expect("a short run").worst();
@@ -164,7 +164,7 @@ fn a_run_with_a_duplicate_solves_the_challenge() {
     let grade = judge_plan(&earlier("Break naive retry"), LOST_RESPONSE).expect("a grade");
 
     assert_grade(&grade, Mark::Best);
-    assert_starts_with(&grade.told, "You caused a duplicate, reported as completed.");
+    assert_starts_with(&grade.feedback, "You caused a duplicate, reported as completed.");
 }
 
 #[test]
@@ -188,14 +188,14 @@ fn a_run_with_too_many_faults_solves_nothing() {
     let grade = judge_plan(&earlier("Break naive retry"), many).expect("it breaks");
 
     assert_grade(&grade, Mark::Unsolved);
-    assert_contains(&grade.told, "2 faults, and the limit is 1");
+    assert_contains(&grade.feedback, "2 faults, and the limit is 1");
 }
 
 #[test]
 fn a_wrong_claim_of_impossibility_gets_the_number_of_faults() {
     let naive = earlier("Break naive retry");
 
-    assert_contains(&submit(&naive, &start(&naive)).told, "1 fault can break it");
+    assert_contains(&submit(&naive, &start(&naive)).feedback, "1 fault can break it");
 }
 
 #[test]
@@ -205,7 +205,7 @@ fn the_feedback_on_an_unbreakable_strategy_states_the_search_bounds() {
     let grade = submit(&pinned, &start(&pinned));
 
     assert_grade(&grade, Mark::Best);
-    assert_contains(&grade.told, "at most 2 calls and 2 faults");
+    assert_contains(&grade.feedback, "at most 2 calls and 2 faults");
 }
 
 #[test]
@@ -222,11 +222,11 @@ fn a_policy_solves_its_challenge_only_after_its_last_flaw_is_fixed() {
     let fixed = submit(&challenge, &policy);
 
     assert_grade(&keyless, Mark::Unsolved);
-    assert!(keyless.counterexample.is_some(), "{}", keyless.told);
+    assert!(keyless.counterexample.is_some(), "{}", keyless.feedback);
     assert!(reworded.counterexample.is_some(), "with one key, the new words are refused");
     assert_grade(&guessing, Mark::Unsolved);
-    assert_contains(&guessing.told, "the outcome is unknown");
-    assert!(fixed.score.is_some(), "{}", fixed.told);
+    assert_contains(&guessing.feedback, "the outcome is unknown");
+    assert!(fixed.score.is_some(), "{}", fixed.feedback);
     assert!(fixed.score >= challenge.best_fix_score(), "nothing is better than the best");
 }
 
@@ -238,8 +238,8 @@ fn a_correct_policy_is_compared_with_the_best_score() {
 
     let grade = submit(&challenge, &start(&challenge));
 
-    assert!(grade.score.expect("the starting policy is correct") > par, "{}", grade.told);
-    assert_contains(&grade.told, "The best solution");
+    assert!(grade.score.expect("the starting policy is correct") > par, "{}", grade.feedback);
+    assert_contains(&grade.feedback, "The best solution");
 }
 
 #[test]
@@ -273,11 +273,11 @@ fn only_a_rewording_breaks_the_hashed_key() {
 
 #[test]
 fn the_hashed_key_fails_every_fix() {
-    for challenge in earlier_of_kind(Kind::Mend) {
+    for challenge in earlier_of_kind(Kind::Fix) {
         let grade = judge_hashed(&challenge);
 
-        assert_eq!(grade.score, None, "{}: {}", challenge.name, grade.told);
-        assert!(grade.counterexample.is_some(), "{}: {}", challenge.name, grade.told);
+        assert_eq!(grade.score, None, "{}: {}", challenge.name, grade.feedback);
+        assert!(grade.counterexample.is_some(), "{}: {}", challenge.name, grade.feedback);
     }
 }
 
@@ -323,7 +323,7 @@ fn grading_covers_all_agents() {
 
     let grade = submit(&challenge, &start(&challenge));
 
-    assert_contains(&grade.told, "1 fault can break it");
+    assert_contains(&grade.feedback, "1 fault can break it");
 }
 
 #[test]
@@ -340,7 +340,7 @@ fn a_fix_must_keep_the_given_crash() {
     fixed.strategy.crash = None;
     let without_crash = submit(&crashes, &fixed);
 
-    assert!(with_crash.score.is_some(), "{}", with_crash.told);
+    assert!(with_crash.score.is_some(), "{}", with_crash.feedback);
     assert_grade(&without_crash, Mark::Unsolved);
 }
 

@@ -84,7 +84,7 @@ impl Agent<'_> {
                         let message = stream.event().unwrap().unwrap();
                         assert!(matches_response(&message["result"], answer), "{answer:?}: {message}");
                     }
-                    Payload::Finding { found, .. } => {
+                    Payload::LookupResult { found, .. } => {
                         let (_, mut stream) = self.lookup.take().unwrap();
                         let message = stream.event().unwrap().unwrap();
                         let listed = message["result"]["structuredContent"]["charges"].as_array().map_or(0, Vec::len);

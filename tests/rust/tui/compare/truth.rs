@@ -51,7 +51,9 @@ fn assert_true(rows: &Rows, trace: &Trace, now: Time, screen: &str) {
         let entry = words.split_whitespace().find(|word| word.starts_with("ch_")).filter(|_| !words.contains("finds"));
         if let Some(id) = entry.filter(|id| !id.ends_with('…')) {
             let is_commit = |what| match what {
-                EventKind::Committed { charge, .. } | EventKind::Stood { charge } => trace.effect_id(charge) == id,
+                EventKind::Committed { charge, .. } | EventKind::ChargeExisted { charge } => {
+                    trace.effect_id(charge) == id
+                }
                 _ => false,
             };
             assert!(events.any(|event| is_commit(event.what)), "{id} at {time} s\n{screen}");

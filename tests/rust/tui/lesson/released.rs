@@ -13,7 +13,7 @@ use crate::tui::paint::{SIZE, find, paint, press, sampled, text, words};
 use crate::tui::sizes::APPEARANCES;
 
 const TITLES: [(Pane, &str); 4] =
-    [(Pane::Agent, "Agent "), (Pane::Wire, "In flight"), (Pane::Ledger, "Ledger "), (Pane::Ladder, "Timeline")];
+    [(Pane::Agent, "Agent "), (Pane::InFlight, "In flight"), (Pane::Ledger, "Ledger "), (Pane::Timeline, "Timeline")];
 
 /// The parts of the run screen whose titles are highlighted.
 fn highlighted(app: &App) -> Vec<Pane> {

@@ -45,7 +45,7 @@ fn happens(trace: &Trace, second: u64, is_it: impl Fn(EventKind) -> bool) -> boo
 
 /// Checks that the time that a reader gives an entry, its own or else that of its row, is the time of its event.
 fn assert_dated_truly(trace: &Trace, stage: &Stage) {
-    use EventKind::{Began, Committed, HarnessCrashed, Read, Refused, Replayed, Reported, Stood};
+    use EventKind::{Began, ChargeExisted, Committed, HarnessCrashed, Read, Refused, Replayed, Reported};
     let key_and_time = Regex::new(r"^(key )?[0-9A-F]{4} +(at )?[0-9:.…]+$").expect("a pattern");
     for (index, (row_time, row)) in dated(stage).into_iter().enumerate() {
         let entry = &row.ledger;
@@ -66,7 +66,7 @@ fn assert_dated_truly(trace: &Trace, stage: &Stage) {
             happens(
                 trace,
                 time(),
-                |what| matches!(what, Committed { charge, .. } | Stood { charge } if trace.effect_id(charge) == id),
+                |what| matches!(what, Committed { charge, .. } | ChargeExisted { charge } if trace.effect_id(charge) == id),
             )
         } else if says(&["DUP"]) {
             happens(trace, time(), |what| matches!(what, Committed { .. }))

@@ -104,7 +104,7 @@ fn has_premise(question: WhatIfQuestion, run: &Trace) -> bool {
     let is_from_service = |message: &Message| {
         matches!(
             message.payload,
-            Payload::Finding { .. }
+            Payload::LookupResult { .. }
                 | Payload::Response {
                     answer: Response::Success { .. } | Response::Refused(_) | Response::Error { .. },
                     ..

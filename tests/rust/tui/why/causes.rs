@@ -221,7 +221,7 @@ fn assert_supported(trace: &Trace, sentence: &str) {
         };
         let arrivals = trace.events().iter().filter(|event| match event.what {
             EventKind::Arrived(id) => is_delivery(trace.message(id)),
-            EventKind::Unheard { message } => {
+            EventKind::DroppedInOutage { message } => {
                 is_delivery(trace.message(message)) && !has(&|what| what == EventKind::Arrived(message))
             }
             _ => false,
@@ -274,7 +274,7 @@ proptest! {
         if why.wrong.is_some() {
             press_unchecked(&mut app, "w Enter");
             let fixed = app.trace();
-            prop_assert!(fixed.worst().is_honest(), "{:?} after {:?}", fixed.worst(), why.said);
+            prop_assert!(fixed.worst().is_honest(), "{:?} after {:?}", fixed.worst(), why.fix_text);
         }
     }
 }

@@ -202,10 +202,10 @@ fn assert_fix_is_true_for(file: &RunSpec) -> bool {
     let mut app = finished_run(file);
     let is_wrong = !app.trace().worst().is_honest();
     press_unchecked(&mut app, "w");
-    let fix = app.why_state().expect("an explanation").said.clone();
+    let fix = app.why_state().expect("an explanation").fix_text.clone();
     // A failure is honest but needless if the service only wants a key, or wants none.
     let is_about_key = |event: &Event| {
-        matches!(event.what, EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeyNotTaken, .. })
+        matches!(event.what, EventKind::Refused { refusal: Refusal::KeyMissing | Refusal::KeysUnsupported, .. })
     };
     let is_needless =
         app.trace().worst() == OutcomeKind::HonestFailure && app.trace().events().iter().any(is_about_key);
@@ -284,7 +284,7 @@ fn why_and_check_give_the_same_steps_in_the_same_order() {
         press_unchecked(&mut app, "w");
 
         let steps: Vec<&str> = checked.lines().filter_map(|line| line.strip_prefix("- ")).collect();
-        let said = app.why_state().and_then(|why| why.said.as_ref()).expect("a fix");
+        let said = app.why_state().and_then(|why| why.fix_text.as_ref()).expect("a fix");
         let (said_steps, remark) = said.rsplit_once('\n').expect("three lines");
         assert_eq!(words(said_steps), steps.join(" "), "{checked}");
         assert_eq!(remark_on_service(remark), remark_on_service(&checked), "{checked}");

@@ -120,7 +120,7 @@ fn sending_once(run: &Trace) -> Value {
 fn the_client_is_called_helpless_only_if_sending_once_does_not_help() {
     let mut remarks = BTreeSet::new();
     for run in generated::wrong_runs().take(effort::count(4_000)) {
-        let said = Why::new(&run, run.end()).said.expect("a fix");
+        let said = Why::new(&run, run.end()).fix_text.expect("a fix");
         let Some(remark) = remark_on_service(&said) else { continue };
 
         let file = sending_once(&run);
@@ -144,7 +144,7 @@ fn why_check_and_explore_agree_on_what_the_client_can_do() {
     ] {
         let run = read(&file).simulate().expect("a short run");
 
-        let said = Why::new(&run, run.end()).said.expect("a fix");
+        let said = Why::new(&run, run.end()).fix_text.expect("a fix");
 
         for text in [said, run_on_file("check", &file).1, run_on_file(explore, &file).1] {
             assert_eq!(remark_on_service(&text), Some(remark), "{text}");

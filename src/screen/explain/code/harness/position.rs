@@ -48,7 +48,7 @@ pub(in crate::explain::code) fn has_skipped_an_operation(trace: &Trace, snapshot
 
 fn has_used_cache(trace: &Trace, agent: AgentId, at: Time) -> bool {
     let has_reused_success =
-        trace.events_at(at).iter().any(|event| event.agent == agent && event.what == EventKind::Remembered);
+        trace.events_at(at).iter().any(|event| event.agent == agent && event.what == EventKind::FoundInCache);
     if !has_reused_success {
         return false;
     }
@@ -147,7 +147,7 @@ fn exit_of_strategy_alone(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit
 
     let first_agent = AgentId::default();
     let mut latest_first = trace.agent_actions(first_agent, snapshot.at).iter().rev();
-    latest_first.find_map(|&Action { done: subject, .. }| match subject {
+    latest_first.find_map(|&Action { subject, .. }| match subject {
         ActionSubject::Attempt(index) => {
             let (_, end) = snapshot.attempt(index).ended?;
             let reaction = reaction_to(strategy, end);
@@ -168,8 +168,8 @@ fn exit_of_strategy_alone(trace: &Trace, snapshot: &Snapshot<'_>) -> Option<Exit
             })
         }
         ActionSubject::Other(index) => match trace.event(index)?.what {
-            EventKind::Remembered => Some(Exit { line: HarnessLineId::Cache, reaction: Reaction::Completed }),
-            EventKind::NothingToRead { .. } => Some(after_failed_lookup),
+            EventKind::FoundInCache => Some(Exit { line: HarnessLineId::Cache, reaction: Reaction::Completed }),
+            EventKind::LookupImpossible { .. } => Some(after_failed_lookup),
             _ => None,
         },
     })

@@ -165,7 +165,7 @@ fn choice_lines(input: &ViewInput<'_>, question: &Question, state: &AdviceState,
 fn choices(input: &ViewInput<'_>, question: &Question, state: &AdviceState, columns: usize) -> Vec<LineBuilder> {
     let current = answer_text_in(question, state.spec());
     let checked = |text: &str| {
-        LineBuilder::new(input.appearance).truncated_text(StyleRole::HIGHLIGHT, &format!("(x) {text}"), columns)
+        LineBuilder::new(input.appearance).truncated_text(StyleRole::Highlight, &format!("(x) {text}"), columns)
     };
     let unchecked = |text: &str| {
         LineBuilder::new(input.appearance).truncated_text(StyleRole::Text, &format!("( ) {text}"), columns)
@@ -232,7 +232,7 @@ fn verdict_or_notice(input: &ViewInput<'_>, state: &AdviceState, area: Rect) -> 
     let mut text = Vec::new();
     if let Some(notice) = state.preview_notice() {
         let saving = if state.answers_include_fix() && !input.is_seat() { " Ctrl-S saves its steps." } else { "" };
-        text = wrapped(StyleRole::HIGHLIGHT, &format!("{notice}{saving}"));
+        text = wrapped(StyleRole::Highlight, &format!("{notice}{saving}"));
     }
 
     let rows = usize::from(area.height);

@@ -45,10 +45,10 @@ pub(crate) enum FinishedSearch {
 
 impl Grading {
     /// Starts the search for the par. No search is needed if the challenge's file states the par, or if the player has
-    /// to fix an agent (`Kind::Mend`) instead of playing tricks.
+    /// to fix an agent (`Kind::Fix`) instead of playing tricks.
     pub(super) fn start(challenge: &Challenge, cache: &GradeCache, spawner: &Spawner) -> Self {
         let par = challenge.rules().par;
-        if par.is_some() || challenge.kind == Kind::Mend {
+        if par.is_some() || challenge.kind == Kind::Fix {
             return Self { par, ..Self::default() };
         }
         let slot = cache.pars.slot(challenge.clone());

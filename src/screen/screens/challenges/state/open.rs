@@ -1,6 +1,6 @@
 //! The open challenge: its view, its hints and its grade.
 //!
-//! A fix-it challenge (`Kind::Mend`) shows a short list of settings, and the other kinds show a game. In both, Tab
+//! A fix-it challenge (`Kind::Fix`) shows a short list of settings, and the other kinds show a game. In both, Tab
 //! switches to the *field editor*, which edits the run's fields directly.
 //!
 //! If the player leaves a challenge unsolved, their moves stay in `games`, and their edits in `drafts`. The key of both
@@ -45,7 +45,7 @@ impl Challenges {
         self.grading = Grading::start(self.selected_spec(), &self.grade_cache, spawner);
         self.shows_field_editor = false;
 
-        let needs_new_game = self.selected_challenge().kind != Kind::Mend && !self.games.contains_key(&self.choice);
+        let needs_new_game = self.selected_challenge().kind != Kind::Fix && !self.games.contains_key(&self.choice);
         if needs_new_game && let Some(game) = self.new_game() {
             self.games.insert(self.choice, game);
         }
@@ -89,7 +89,7 @@ impl Challenges {
 
     /// Whether a fix-it challenge is open and shows its short list of settings.
     pub(crate) fn shows_fix_it_view(&self) -> bool {
-        self.open.is_some() && self.selected_challenge().kind == Kind::Mend && !self.shows_field_editor
+        self.open.is_some() && self.selected_challenge().kind == Kind::Fix && !self.shows_field_editor
     }
 
     pub(crate) fn shows_solved_fix(&self) -> bool {
@@ -128,8 +128,8 @@ impl Challenges {
         let offered = if rules.lists_tricks() { &rules.tricks[..] } else { DEFAULT_TRICKS };
 
         let mut new_tricks = offered.to_vec();
-        // A `Mend` challenge is solved by changing settings, so it introduces no tricks.
-        for earlier_game in earlier.iter().filter(|other| other.kind != Kind::Mend) {
+        // A `Fix` challenge is solved by changing settings, so it introduces no tricks.
+        for earlier_game in earlier.iter().filter(|other| other.kind != Kind::Fix) {
             new_tricks.retain(|trick| !earlier_game.rules().offers_trick(*trick));
         }
         new_tricks

@@ -90,7 +90,7 @@ fn draw_table(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, challen
     let row = |index: usize| {
         let SeatCounts { playing, solved, solved_at_par } = audience.seat_counts(index);
         let mut line = LineBuilder::new(appearance)
-            .text(StyleRole::Key, format!("{:>2} ", index + 1))
+            .text(StyleRole::Highlight, format!("{:>2} ", index + 1))
             .truncated_text(StyleRole::Text, names[index], counts_x)
             .pad_to(counts_x);
         let cells = [(playing, StyleRole::Title), (solved, StyleRole::Good), (solved_at_par, StyleRole::Good)];

@@ -218,7 +218,7 @@ fn draw_setting(frame: &mut Frame<'_>, area: Rect, input: &ChallengeInput<'_>, r
     let current = setting.value_in(level, edited_run);
     let values = setting.values(level, edited_run);
     let current_style =
-        if is_selected { appearance.filled(StyleRole::HIGHLIGHT) } else { appearance.style(StyleRole::HIGHLIGHT) };
+        if is_selected { appearance.filled(StyleRole::Highlight) } else { appearance.style(StyleRole::Highlight) };
 
     let mut line =
         LineBuilder::list_row(appearance, is_selected).text(StyleRole::Text, setting.name()).pad_to(VALUE_COLUMN);
@@ -265,7 +265,7 @@ fn labels_that_fit(values: &[SettingValue], columns: usize) -> Option<Vec<String
 /// The banner and notes for an accepted fix. A note's priority decides whether a small screen shows it.
 fn win_panel<'a>(input: &ChallengeInput<'a>, grade: &Grade) -> WinPanel<'a> {
     let challenge = input.challenges.selected_spec();
-    let feedback = grade.told.clone();
+    let feedback = grade.feedback.clone();
     let scope = format!("Not tested: {}.", challenge.describe_untested(input.editor.spec()));
     let buttons = buttons::after_fix();
 
@@ -301,7 +301,7 @@ fn rejection_reason(input: &ChallengeInput<'_>, grade: &Grade) -> String {
     if grade.counterexample.is_some() {
         format!("Not solved. {} Try another setting.", cause(input))
     } else {
-        format!("Not solved. {}", grade.told)
+        format!("Not solved. {}", grade.feedback)
     }
 }
 

@@ -36,7 +36,7 @@ pub(super) fn status_line(
     open: &OpenChallenge,
     columns: usize,
 ) -> Line<'static> {
-    let is_fix = challenge.kind == Kind::Mend;
+    let is_fix = challenge.kind == Kind::Fix;
     let line = LineBuilder::new(view.appearance);
     let line = if open.is_solved() {
         line.glyph(StyleRole::Good, Glyph::Done).text(StyleRole::Good, " Solved!")
@@ -77,20 +77,20 @@ pub(super) fn guidance(view: &ViewInput<'_>, challenge: &Challenge, open: &OpenC
         return hint(challenge, open).unwrap_or_else(|| (StyleRole::Text, key_instructions(view, challenge)));
     };
     if !open.is_solved() {
-        return (StyleRole::WARNING, grade.told.clone());
+        return (StyleRole::WARNING, grade.feedback.clone());
     }
 
     // A `Read` challenge shows its target in place of the status line, so nothing else would say "Solved!".
     let status = if challenge.kind == Kind::Read { "Solved! " } else { "" };
     let back = if view.is_seat() { "" } else { " Esc returns to the list." };
-    (StyleRole::Good, format!("{status}{}{back}", grade.told))
+    (StyleRole::Good, format!("{status}{}{back}", grade.feedback))
 }
 
 fn key_instructions(view: &ViewInput<'_>, challenge: &Challenge) -> String {
     let submit = view.control_name("=", "submit");
     let mut sentences = match challenge.kind {
         Kind::Break => vec![format!("Press {submit} if you think it is impossible.")],
-        Kind::Mend => vec![format!("Press {submit} to submit your fix.")],
+        Kind::Fix => vec![format!("Press {submit} to submit your fix.")],
         Kind::Read => Vec::new(),
     };
     if !challenge.hints.is_empty() {

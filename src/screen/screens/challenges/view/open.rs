@@ -90,7 +90,7 @@ fn draw_field_editor(
 /// Otherwise it counts their moves, such as `1 of 2 moves`.
 fn change_count_label(input: &ChallengeInput<'_>) -> String {
     let challenge_spec = input.challenges.selected_spec();
-    if challenge_spec.kind == Kind::Mend {
+    if challenge_spec.kind == Kind::Fix {
         return editor_view::edit_count(input.editor);
     }
     let rules = challenge_spec.rules();

@@ -6,7 +6,7 @@
 //! |---|---|---|---|
 //! | `Constant` | One fixed value, such as `forever` | That value | None |
 //! | `Number` | An integer in a range | The minimum | From 3 to 4 |
-//! | `Span` (a released name) | A duration | `30s` | From `30s` to `40s` |
+//! | `Span` | A duration | `30s` | From `30s` to `40s` |
 //! | `Text` | Any string | `""` | None |
 //! | `Composite(initial)` | An object or a list | `initial` | None |
 //!

@@ -62,6 +62,6 @@ fn button_text(button: &GameButton, appearance: Appearance) -> LineBuilder {
     };
     let is_main = button.is_move || button.action == Action::PageForward;
     LineBuilder::new(appearance)
-        .styled_text(format!(" {key} "), appearance.filled(StyleRole::Key))
+        .styled_text(format!(" {key} "), appearance.filled(StyleRole::Highlight))
         .text(if is_main { StyleRole::Title } else { StyleRole::Text }, format!(" {}", button.label))
 }

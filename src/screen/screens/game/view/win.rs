@@ -194,7 +194,7 @@ fn notes(input: &GameInput<'_>) -> Vec<WinNote> {
     let game = input.state.game();
     if input.state.phase() == GamePhase::ProvedUnwinnable {
         let Some(grade) = input.grade else { return Vec::new() };
-        return vec![note("Proof", NotePriority::SearchCoverage, grade.told.clone())];
+        return vec![note("Proof", NotePriority::SearchCoverage, grade.feedback.clone())];
     }
 
     let mut notes = vec![note("Moves", NotePriority::Aside, words::result::moves(game))];
@@ -202,7 +202,7 @@ fn notes(input: &GameInput<'_>) -> Vec<WinNote> {
         && !grade.at_par
         && input.par.is_some()
     {
-        notes.push(note("Par", NotePriority::Shortfall, grade.told.clone()));
+        notes.push(note("Par", NotePriority::Shortfall, grade.feedback.clone()));
     }
 
     // The moral already sums up the cause. So if the level has a moral, the full cause gets a lower priority, and is

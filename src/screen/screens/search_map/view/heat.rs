@@ -158,9 +158,9 @@ fn legend(appearance: Appearance, map: &Map, place: LegendPlace, columns: usize)
     }
 
     entries.push(match current_cell(map) {
-        Some(_) => {
-            LineBuilder::new(appearance).glyph(StyleRole::Title, Glyph::Own).text(StyleRole::Text, " current run")
-        }
+        Some(_) => LineBuilder::new(appearance)
+            .glyph(StyleRole::Title, Glyph::CurrentRun)
+            .text(StyleRole::Text, " current run"),
         None => LineBuilder::new(appearance).text(StyleRole::Dim, "current run: off the map"),
     });
     let has_run_without_verdict = map.counts.all() < cell_count;

@@ -81,7 +81,7 @@ fn setting_row(
     };
     let is_selected = setting == search.selected;
     let style =
-        if is_selected { appearance.filled(StyleRole::HIGHLIGHT) } else { appearance.style(StyleRole::HIGHLIGHT) };
+        if is_selected { appearance.filled(StyleRole::Highlight) } else { appearance.style(StyleRole::Highlight) };
     let name = LineBuilder::list_row(appearance, is_selected).text(StyleRole::Text, name);
     name.pad_to(VALUE_COLUMN).styled_text(format!("[{value}]"), style).into_line()
 }

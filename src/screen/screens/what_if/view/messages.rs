@@ -13,7 +13,6 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 use retryscope_core::judgement::caveat;
 use retryscope_core::sim::alternatives::Alternative;
-use retryscope_core::sim::alternatives::delay::delay_in;
 use retryscope_core::trace::{Report, Tally, Trace, names};
 
 use super::draw_runs;
@@ -118,10 +117,10 @@ fn draw_options(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, what_i
     for index in list::visible_range(selected_index, options.len(), visible_option_count) {
         let is_selected = index == selected_index;
         let style =
-            if is_selected { appearance.filled(StyleRole::HIGHLIGHT) } else { appearance.style(StyleRole::Text) };
+            if is_selected { appearance.filled(StyleRole::Highlight) } else { appearance.style(StyleRole::Text) };
 
         // An option that delays the message also has a short form, such as "takes 90 s".
-        let delay = what_if.selected_message().and_then(|message| delay_in(input.trace(), message, &options[index]));
+        let delay = what_if.selected_message().and_then(|message| options[index].delay_of(input.trace(), message));
         let mut forms = vec![options[index].words.clone()];
         forms.extend(delay.map(|delay| format!("takes {}", delay.human())));
         // The words have a space on each side.

@@ -225,9 +225,9 @@ fn question_line(input: &ViewInput<'_>, questions: &QuestionList, index: usize, 
     let line = LineBuilder::list_row(appearance, is_selected);
     let line = if is_selected {
         let padding = " ".repeat(text_columns.saturating_sub(width(&question)));
-        line.styled_text(format!("{shortcut}{question}{padding}"), appearance.filled(StyleRole::HIGHLIGHT))
+        line.styled_text(format!("{shortcut}{question}{padding}"), appearance.filled(StyleRole::Highlight))
     } else {
-        line.text(StyleRole::Key, shortcut).text(StyleRole::Text, question)
+        line.text(StyleRole::Highlight, shortcut).text(StyleRole::Text, question)
     };
     let outcome = outcome(input, questions.ending(index), columns.outcome);
     line.pad_to(NUMBER_COLUMNS + columns.question).append(outcome).into_line()

@@ -161,7 +161,7 @@ impl Stage<'_> {
         let (label, cells_for_number) = if never_arrives(message) {
             (label, self.draw_cause_number_beyond_line(frame, row_area, row_index, message))
         } else {
-            (self.with_cause_numbers(label, row_index, Pane::Wire), 0)
+            (self.with_cause_numbers(label, row_index, Pane::InFlight), 0)
         };
         let free_cells = label_area.width.saturating_sub(cells_for_number);
 
@@ -184,7 +184,7 @@ impl Stage<'_> {
         row_index: usize,
         message: &Message,
     ) -> u16 {
-        let Some(number) = self.lowest_cause_number_in(row_index, Pane::Wire) else { return 0 };
+        let Some(number) = self.lowest_cause_number_in(row_index, Pane::InFlight) else { return 0 };
         let x = if message.is_outbound() { row_area.right() - CAUSE_NUMBER_COLUMNS } else { row_area.x };
         let style = self.scene.appearance.filled(StyleRole::WARNING);
         write_clipped(frame, (x, row_area.y), &format!(" {number} "), CAUSE_NUMBER_COLUMNS.into(), style);

@@ -182,7 +182,7 @@ impl<'a> UnalignedRun<'a> {
             // This is the row that reads "model rewords".
             (Some(AgentEntry::CallHeading { .. }), _) => detail != Detail::WithoutUnreadOrRewording,
             (Some(AgentEntry::Received(id)), Some(Arrow::SingleRow(_))) => {
-                !matches!(self.trace.message(id).payload, Payload::Finding { .. })
+                !matches!(self.trace.message(id).payload, Payload::LookupResult { .. })
             }
             (None, Some(Arrow::SingleRow(id))) if self.diagram.unread_messages.contains(&id) => detail == Detail::Usual,
             _ => true,

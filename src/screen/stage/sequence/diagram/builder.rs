@@ -137,14 +137,14 @@ impl<'a> DiagramBuilder<'a> {
             }
             EventKind::AttemptStarted { .. } => self.attempts_without_row.push(*event),
             // With a pinned key, the harness's step already has a row that says that nothing is sent.
-            EventKind::Remembered if steps::call_ended_unsent(self.trace, agent, at).is_some() => {}
+            EventKind::FoundInCache if steps::call_ended_unsent(self.trace, agent, at).is_some() => {}
             // A lesson page that highlights arguments compares operations, so it names the skipped operation first:
             // `invoice-8 acme $49.00`, and below that `skips it as a repeat`.
-            EventKind::Remembered if self.input.options.highlight == Highlight::Arguments => {
+            EventKind::FoundInCache if self.input.options.highlight == Highlight::Arguments => {
                 self.start_compared_operation(Cell { entry: AgentEntry::SkippedOperation, ..cell });
                 self.rows.push_agent_cell(cell);
             }
-            any_event!(TimedOut | LookupTimedOut | NothingToRead | Remembered | HarnessResumed) => {
+            any_event!(TimedOut | LookupTimedOut | LookupImpossible | FoundInCache | HarnessResumed) => {
                 self.rows.push_agent_cell(cell);
                 self.rows.set_activity(agent, AgentActivity::Idle);
             }
@@ -163,7 +163,17 @@ impl<'a> DiagramBuilder<'a> {
             EventKind::Reported(report) => self.add_report(cell, report),
             // The end gets a row only to explain why some messages never land: `run ends without 1 message`.
             EventKind::Ended { never_landed: 0 } => {}
-            any_event!(Stood | Committed | Replayed | Refused | Began | Held | Failed | ServiceCrashed | Unheard)
+            any_event!(
+                ChargeExisted
+                    | Committed
+                    | Replayed
+                    | Refused
+                    | Began
+                    | Held
+                    | Failed
+                    | ServiceCrashed
+                    | DroppedInOutage
+            )
             | any_event!(Read | ReadFailed | Ended) => self.add_service_event(event),
         }
     }

@@ -22,7 +22,7 @@ impl Diagram {
                 row.ledger = None;
                 row.has_second_ledger_line = false;
             }
-            if hidden_panes.contains(&Pane::Wire) {
+            if hidden_panes.contains(&Pane::InFlight) {
                 row.arrow = None;
                 // A row spans the time from `at` to `until`, which may be the times of the hidden message. Take the
                 // times from the remaining entries instead. The agent's entry happens first, and the ledger's last.
@@ -35,7 +35,7 @@ impl Diagram {
         if hidden_panes.contains(&Pane::Agent) {
             self.activities_at_end = AgentActivities::default();
         }
-        if hidden_panes.contains(&Pane::Wire) {
+        if hidden_panes.contains(&Pane::InFlight) {
             self.lanes.clear();
         }
 

@@ -125,7 +125,7 @@ proptest! {
     fn every_effect_attempt_and_message_appears_exactly_once(trace in trace()) {
         for diagram in diagrams(&trace) {
             let effects = diagram.rows.iter().filter_map(|row| match row.ledger?.entry {
-                LedgerEntry::Event(EventKind::Stood { charge } | EventKind::Committed { charge, .. }) => Some(charge),
+                LedgerEntry::Event(EventKind::ChargeExisted { charge } | EventKind::Committed { charge, .. }) => Some(charge),
                 _ => None,
             });
             prop_assert!(effects.eq(trace.ledger().iter().map(|charge| charge.id)));

@@ -65,11 +65,11 @@ impl Stage<'_> {
             // The service had saved the key without an effect.
             EventKind::Replayed { charge: None, request } => self.with_fault_text(
                 self.label_with_key(request),
-                Glyph::Trouble,
+                Glyph::Error,
                 &["returns a false success", "empty success"],
             ),
             EventKind::Refused { refusal, .. } => {
-                self.with_fault_text(label, Glyph::Trouble, &names::of_refusal(refusal).forms())
+                self.with_fault_text(label, Glyph::Error, &names::of_refusal(refusal).forms())
             }
             // The label says what the service does with the key only if its contract is known, which a recorded
             // service's may not be.
@@ -91,13 +91,13 @@ impl Stage<'_> {
             }
             EventKind::Failed { request, replayed: true } => self.with_fault_text(
                 self.label_with_key(request),
-                Glyph::Trouble,
+                Glyph::Error,
                 &["returns the old error", "old error"],
             ),
             EventKind::Failed { request, replayed: false } => {
                 let stores_errors =
                     trace.knows_contract() && contract.stores_keys() && contract.stores == StoredOutcomes::Everything;
-                let label = self.with_fault_text(label, Glyph::Trouble, &[SERVER_ERROR.long, SERVER_ERROR.short]);
+                let label = self.with_fault_text(label, Glyph::Error, &[SERVER_ERROR.long, SERVER_ERROR.short]);
                 // An error is stored under its key. Saying so explains why a retry later gets `the old error`.
                 if stores_errors && self.key_of(request).is_some() {
                     label.with_optional(FieldRank::High, StyleRole::Text, ["stored"])
@@ -109,7 +109,7 @@ impl Stage<'_> {
             }
             EventKind::ReadFailed { lookup, .. } => {
                 let message_names = names::of_message_content(Payload::LookupFailed { to: lookup });
-                self.with_fault_text(label, Glyph::Trouble, &message_names.forms())
+                self.with_fault_text(label, Glyph::Error, &message_names.forms())
             }
             EventKind::ServiceCrashed { request, key_recorded } => {
                 let label = self.with_fault_text(label, Glyph::Crashed, &["crashes"]);
@@ -119,7 +119,9 @@ impl Stage<'_> {
                 let state = if key_recorded { "(key saved)" } else { "(key unsaved)" };
                 label.with_optional(FieldRank::High, StyleRole::Text, [state])
             }
-            EventKind::Unheard { .. } => self.with_fault_text(label, Glyph::Lost, &["is down: dropped", "dropped"]),
+            EventKind::DroppedInOutage { .. } => {
+                self.with_fault_text(label, Glyph::Lost, &["is down: dropped", "dropped"])
+            }
             EventKind::Read { lookup, found, lag, .. } => self.lookup_label(lookup, found, lag),
             EventKind::Ended { never_landed } => {
                 let messages = counted(never_landed, "message");

@@ -84,7 +84,7 @@ impl Stage<'_> {
             (Some(AgentEntry::Event(event)), _) => self.event_side(label, agent, event, row.at)?,
             // A response arrives after the agent has stopped waiting.
             (None, Some(response)) if self.is_unread(response) => {
-                self.side_with(label, Glyph::UNREAD, StyleRole::Dim, &["response unread", "unread"])
+                self.side_with(label, Glyph::Unread, StyleRole::Dim, &["response unread", "unread"])
             }
             _ => return None,
         })
@@ -149,7 +149,7 @@ impl Stage<'_> {
             Payload::Request { key, .. } => self.request_side(label, Some(sent), key),
             _ => {
                 let message_names = names::of_message_content(sent.payload);
-                self.side_with(label, Glyph::OnItsWay, StyleRole::Request, &message_names.forms())
+                self.side_with(label, Glyph::InFlight, StyleRole::Request, &message_names.forms())
             }
         }
     }
@@ -173,14 +173,13 @@ impl Stage<'_> {
                 .with_required(StyleRole::Text, ["no key"]),
             None => label.with_required(StyleRole::Request, name.into_iter().chain(["sends".to_owned()])),
         };
-        AgentSide { symbol: self.scene.appearance.glyph(Glyph::OnItsWay), role: StyleRole::Request, label }
+        AgentSide { symbol: self.scene.appearance.glyph(Glyph::InFlight), role: StyleRole::Request, label }
     }
 
     fn response_side(&self, label: Label, message: &Message) -> AgentSide {
         let role = match message.payload {
-            Payload::Response { answer: Response::Success { .. }, .. } | Payload::Finding { found: Some(_), .. } => {
-                StyleRole::Good
-            }
+            Payload::Response { answer: Response::Success { .. }, .. }
+            | Payload::LookupResult { found: Some(_), .. } => StyleRole::Good,
             Payload::Response { .. } | Payload::LookupFailed { .. } => StyleRole::Lost,
             _ => StyleRole::Text,
         };
@@ -201,7 +200,7 @@ impl Stage<'_> {
         let trace = self.scene.trace;
         let label = self.empty_label();
         Some(match row.ledger_entry() {
-            Some(LedgerEntry::Event(EventKind::Stood { charge })) => label
+            Some(LedgerEntry::Event(EventKind::ChargeExisted { charge })) => label
                 .with_required(StyleRole::Text, [trace.effect_id(charge)])
                 .with_optional(FieldRank::High, StyleRole::Text, ["(old)"]),
             Some(LedgerEntry::Event(EventKind::Committed { charge, .. })) => {
@@ -244,8 +243,8 @@ const fn event_words(event: EventKind) -> Option<(Glyph, StyleRole, &'static [&'
         any_event!(TimedOut | LookupTimedOut | Resending) => {
             (timeout::GLYPH, timeout::ROLE, timeout::short_forms(event))
         }
-        EventKind::NothingToRead { .. } => (Glyph::Trouble, StyleRole::Lost, &["no lookup"]),
-        EventKind::Remembered => (Glyph::ACTION, StyleRole::Title, &["skips it", "skips"]),
+        EventKind::LookupImpossible { .. } => (Glyph::Error, StyleRole::Lost, &["no lookup"]),
+        EventKind::FoundInCache => (Glyph::ACTION, StyleRole::Title, &["skips it", "skips"]),
         EventKind::HarnessCrashed { .. } => (Glyph::Crashed, StyleRole::Bad, &["crashes"]),
         EventKind::HarnessResumed { .. } => (Glyph::Resumed, StyleRole::Title, &["restarts"]),
         _ => return None,

@@ -77,12 +77,12 @@ impl Reader<'_> {
             EventKind::Reported(status) => self.task.report = Some(TimedReport { at, status }),
             EventKind::ArrivedToNobody(id) => self.read_unawaited_response(at, id),
             EventKind::ReadFailed { lookup } => self.end_lookup(lookup, Found::Failed),
-            EventKind::Unheard { message } => self.read_dropped_by_service(message),
+            EventKind::DroppedInOutage { message } => self.read_dropped_by_service(message),
             // These events add nothing to the calls. `agent_event!` matches events such as the agent's pauses and
             // crashes, and `any_event!` matches the listed kinds, whatever their fields.
             agent_event!()
             | any_event!(Refused | Began | Held | Failed | ServiceCrashed | Read)
-            | EventKind::Stood { .. }
+            | EventKind::ChargeExisted { .. }
             | EventKind::AttemptStarted { .. }
             | EventKind::Replayed { .. }
             | EventKind::LookupTimedOut { .. }
@@ -149,7 +149,9 @@ impl Reader<'_> {
                 let found = if is_lost { Found::Lost } else { Found::Nothing };
                 self.task.lookups.push(Lookup { at, operation: "lookup".into(), is_by_key: false, found });
             }
-            Payload::Finding { to, .. } | Payload::LookupFailed { to } if is_lost => self.end_lookup(to, Found::Lost),
+            Payload::LookupResult { to, .. } | Payload::LookupFailed { to } if is_lost => {
+                self.end_lookup(to, Found::Lost)
+            }
             _ => {}
         }
     }
@@ -165,7 +167,7 @@ impl Reader<'_> {
             Payload::Response { attempt, answer, .. } => {
                 self.end_attempt(attempt, TimedOutcome { at, outcome: outcome(answer) });
             }
-            Payload::Finding { to, found: Some(_), .. } => self.end_lookup(to, Found::Something),
+            Payload::LookupResult { to, found: Some(_), .. } => self.end_lookup(to, Found::Something),
             _ => {}
         }
     }

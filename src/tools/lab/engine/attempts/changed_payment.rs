@@ -9,7 +9,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use retryscope_core::model::json::unquoted_text;
 use retryscope_core::model::wording::names::identifies_payment;
-use retryscope_core::sim::live::Live;
+use retryscope_core::sim::live::LiveSimulator;
 
 use super::RecentAttempts;
 use crate::lab::engine::call_index;
@@ -41,7 +41,7 @@ impl RecentAttempts {
 
     /// The defect of the first retry that made a charge with another amount, currency or customer. `fields` are those
     /// that the report lists as changed.
-    pub(super) fn changed_payment(&self, simulator: &Live, fields: &[String]) -> Option<RetryDefect> {
+    pub(super) fn changed_payment(&self, simulator: &LiveSimulator, fields: &[String]) -> Option<RetryDefect> {
         let calls_with_charge: HashSet<usize> =
             simulator.charges().iter().map(|entry| call_index(entry.call)).collect();
         self.changed_retries.iter().filter(|retry| calls_with_charge.contains(&retry.retry_call)).find_map(|retry| {
@@ -53,7 +53,7 @@ impl RecentAttempts {
 
 impl ChangedRetry {
     /// The arguments come from the trace, in which secrets are masked.
-    fn changed_payment_argument(self, simulator: &Live) -> Option<ChangedArgument> {
+    fn changed_payment_argument(self, simulator: &LiveSimulator) -> Option<ChangedArgument> {
         let [first, retry] = [self.first_call, self.retry_call].map(|index| simulator.call_args(index + 1).map());
         let names: BTreeSet<&String> = first.keys().chain(retry.keys()).collect();
         let name = names.into_iter().find(|name| identifies_payment(name) && first.get(*name) != retry.get(*name))?;

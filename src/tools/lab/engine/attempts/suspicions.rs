@@ -21,7 +21,7 @@
 
 use std::collections::HashSet;
 
-use retryscope_core::sim::live::Live;
+use retryscope_core::sim::live::LiveSimulator;
 use retryscope_core::trace::Verdict;
 
 use super::AttemptEnding;
@@ -103,7 +103,7 @@ pub(in crate::lab::engine) struct RunEffects<'a> {
     pub verdict: Option<Verdict>,
     /// Whether some task neither succeeded for the client nor took effect.
     pub has_abandoned_task: bool,
-    pub simulator: &'a Live,
+    pub simulator: &'a LiveSimulator,
 }
 
 impl DefectSuspicions {

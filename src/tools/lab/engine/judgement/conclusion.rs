@@ -6,7 +6,7 @@
 //! separate tasks with one effect each. So the trace gets a warning, and its own verdict is marked as unknown.
 
 use retryscope_core::model::Time;
-use retryscope_core::sim::live::Live;
+use retryscope_core::sim::live::LiveSimulator;
 use retryscope_core::trace::Verdict;
 
 use super::ledger_facts::LedgerFacts;
@@ -52,7 +52,7 @@ impl EngineState {
 }
 
 impl LedgerFacts {
-    fn write_to_trace(&self, attempts: &RecentAttempts, simulator: &mut Live) {
+    fn write_to_trace(&self, attempts: &RecentAttempts, simulator: &mut LiveSimulator) {
         for warning in &self.warnings {
             simulator.warn(warning);
         }

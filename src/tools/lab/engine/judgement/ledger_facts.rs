@@ -16,7 +16,7 @@ use std::collections::HashSet;
 
 use retryscope_core::model::Text;
 use retryscope_core::model::text::fit;
-use retryscope_core::sim::live::Live;
+use retryscope_core::sim::live::LiveSimulator;
 use retryscope_core::trace::Report;
 
 use super::is_mock;
@@ -77,7 +77,7 @@ impl LedgerState {
     /// Returns what the ledger has found so far. `attempts` knows which requests look like defective retries.
     pub(super) fn facts(
         &mut self,
-        simulator: &Live,
+        simulator: &LiveSimulator,
         attempts: &RecentAttempts,
         setup: &Setup,
         options: &Options,
@@ -127,7 +127,7 @@ impl LedgerState {
     }
 
     /// Tells the ledger what only the simulator knows: the mock's effects, the faults and the client's status.
-    fn update_ledger(&mut self, simulator: &Live) {
+    fn update_ledger(&mut self, simulator: &LiveSimulator) {
         self.copy_mock_effects_to_ledger(simulator);
         for call in simulator.faulted_calls() {
             self.ledger.mark_tested(call_index(call));
@@ -138,7 +138,7 @@ impl LedgerState {
     }
 
     /// Gives the ledger the charges that the mock has made since the last time.
-    pub(in crate::lab::engine) fn copy_mock_effects_to_ledger(&mut self, simulator: &Live) {
+    pub(in crate::lab::engine) fn copy_mock_effects_to_ledger(&mut self, simulator: &LiveSimulator) {
         if is_mock(simulator) {
             for entry in &simulator.charges()[self.synced_charges..] {
                 self.ledger.record_effect(call_index(entry.call));
@@ -150,13 +150,13 @@ impl LedgerState {
 
 impl LedgerFacts {
     /// The facts that help to decide whether a request is a defective retry.
-    pub(super) const fn run_effects<'a>(&self, simulator: &'a Live) -> RunEffects<'a> {
+    pub(super) const fn run_effects<'a>(&self, simulator: &'a LiveSimulator) -> RunEffects<'a> {
         RunEffects { verdict: self.assessment.verdict, has_abandoned_task: self.has_abandoned_task, simulator }
     }
 }
 
 /// Describes calls by their number and arguments. `indices` count from 0.
-fn describe_calls(simulator: &Live, indices: &[usize]) -> Vec<String> {
+fn describe_calls(simulator: &LiveSimulator, indices: &[usize]) -> Vec<String> {
     let describe = |call: usize| {
         let arguments = simulator.trace().scenario().task.effect().argument_texts(simulator.call_args(call)).join(" ");
         format!("request {call} ({})", fit(&Text::new(&arguments), ARGUMENTS_WIDTH_MAX, "..."))

@@ -16,7 +16,7 @@ use retryscope_core::model::contract::Retention;
 use retryscope_core::model::fault::ServiceOutcome;
 use retryscope_core::model::number::counted;
 use retryscope_core::model::text::capital;
-use retryscope_core::sim::live::Live;
+use retryscope_core::sim::live::LiveSimulator;
 
 use super::{Judgement, is_mock};
 use crate::evidence::{Assessment, Doubt};
@@ -153,7 +153,7 @@ pub(super) fn ledger_warnings(
     assessment: &Assessment,
     untested_tasks: &[String],
     uncounted_tasks: &[String],
-    simulator: &Live,
+    simulator: &LiveSimulator,
     setup: &Setup,
     options: &Options,
 ) -> Vec<String> {
@@ -202,7 +202,7 @@ fn untested_warning(untested_tasks: &[String]) -> Option<String> {
 
 /// Warns if `--time-scale` has shortened a delay. A key that survives a delay of 9 s might have expired during the full
 /// 90 s.
-fn time_scale_warning(simulator: &Live, setup: &Setup) -> Option<String> {
+fn time_scale_warning(simulator: &LiveSimulator, setup: &Setup) -> Option<String> {
     let delay = simulator.longest_request_delay();
     // The lab does not know how long a real service keeps its keys, so it assumes that they can expire.
     let can_keys_expire = !is_mock(simulator) || matches!(setup.scenario.contract.retention, Retention::For(_));
@@ -219,7 +219,7 @@ fn time_scale_warning(simulator: &Live, setup: &Setup) -> Option<String> {
 
 /// Warns if the fault is a crash, error or outage of a real service. The lab cannot cause such a failure, and only
 /// shows it to the client.
-fn imitation_warning(simulator: &Live) -> Option<String> {
+fn imitation_warning(simulator: &LiveSimulator) -> Option<String> {
     if is_mock(simulator) {
         return None;
     }

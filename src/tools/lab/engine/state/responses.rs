@@ -119,7 +119,7 @@ impl EngineState {
             Response::Success { .. } => self.current_run.fault_aim.record_client_saw_success(),
             // A refused idempotency key may explain a failed run.
             Response::Refused(
-                refusal @ (Refusal::KeyMissing | Refusal::KeyReused | Refusal::KeyNotTaken | Refusal::AlreadyUsed),
+                refusal @ (Refusal::KeyMissing | Refusal::KeyReused | Refusal::KeysUnsupported | Refusal::AlreadyUsed),
             ) => self.current_run.key_refusal = Some(refusal),
             Response::Refused(Refusal::Status { status: 400 | 412 | 422 }) => {
                 self.current_run.last_invalid_call = Some(call);

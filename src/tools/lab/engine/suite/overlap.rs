@@ -8,7 +8,7 @@
 //! - A result is read although no request has arrived, or while a client is waiting.
 //! - A reset comes while a client is waiting, or after a failed request whose retry would arrive in the next run.
 
-use retryscope_core::sim::live::Live;
+use retryscope_core::sim::live::LiveSimulator;
 use retryscope_core::trace::{EventKind, Payload, Response};
 
 #[derive(Clone, Default)]
@@ -33,7 +33,7 @@ pub(in crate::lab) enum TrafficState {
 }
 
 impl TrafficState {
-    pub(in crate::lab) fn of(simulator: &Live) -> Self {
+    pub(in crate::lab) fn of(simulator: &LiveSimulator) -> Self {
         if simulator.calls() == 0 {
             return Self::NoRequests;
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use retryscope_core::model::number::counted;
-use retryscope_core::sim::live::Live;
+use retryscope_core::sim::live::LiveSimulator;
 
 use crate::lab::engine::Engine;
 
@@ -19,7 +19,7 @@ pub fn executions(engine: &Engine) -> String {
     })
 }
 
-fn table(simulator: &Live) -> String {
+fn table(simulator: &LiveSimulator) -> String {
     if simulator.calls() == 0 {
         return "No tool call was intercepted. Read-only tools are skipped unless --match names them.\n".to_owned();
     }

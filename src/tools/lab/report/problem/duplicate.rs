@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 use retryscope_core::model::contract::Keys;
 use retryscope_core::model::fault::ServiceOutcome;
-use retryscope_core::sim::live::Live;
+use retryscope_core::sim::live::LiveSimulator;
 
 use super::{Problem, fault_of};
 use crate::evidence::OperationIdComparison::{Different, Same};
@@ -21,7 +21,7 @@ use crate::lab::config::options::Options;
 use crate::lab::engine::{Judgement, RepeatedEffect, is_mock};
 
 impl Problem {
-    pub(super) fn of_duplicate(judgement: &Judgement, simulator: &Live, options: &Options) -> Self {
+    pub(super) fn of_duplicate(judgement: &Judgement, simulator: &LiveSimulator, options: &Options) -> Self {
         // If no task was sent twice and there was no fault, the extra effect probably comes from another kind of
         // request, such as `POST /login`.
         let is_fault_free = simulator.faulted_calls().next().is_none();
@@ -48,7 +48,7 @@ impl Problem {
     fn of_known_request_pair(
         pair: &RepeatedEffect,
         judgement: &Judgement,
-        simulator: &Live,
+        simulator: &LiveSimulator,
         options: &Options,
     ) -> Self {
         // The simulator stores a request's idempotency key, or its operation ID if it has no key.
@@ -81,7 +81,7 @@ impl Problem {
     }
 
     /// Both requests had the same key, so the service could have recognised the second one.
-    fn of_repeated_key(pair: &RepeatedEffect, simulator: &Live, options: &Options) -> Self {
+    fn of_repeated_key(pair: &RepeatedEffect, simulator: &LiveSimulator, options: &Options) -> Self {
         if is_keyless_mock(simulator) {
             // With `--at-most-once` and no `--contract`, the lab itself turns off the mock's support for keys.
             if options.at_most_once && options.has_default_contract {
@@ -104,7 +104,7 @@ impl Problem {
     }
 
     /// Without a repeated key, no service could have recognised the second request.
-    fn of_missing_or_new_key(pair: &RepeatedEffect, simulator: &Live) -> Self {
+    fn of_missing_or_new_key(pair: &RepeatedEffect, simulator: &LiveSimulator) -> Self {
         // If the API supports no keys, no key would have made a copy or a resend safe.
         if is_keyless_mock(simulator) {
             return if pair.is_copy() { Self::CopiedToKeylessApi } else { Self::KeylessApi };
@@ -119,7 +119,7 @@ impl Problem {
 
     /// Explains a duplicate if the events do not show which task took effect twice. A cause then has to hold for every
     /// request that had an effect.
-    fn of_unknown_request_pair(judgement: &Judgement, simulator: &Live) -> Self {
+    fn of_unknown_request_pair(judgement: &Judgement, simulator: &LiveSimulator) -> Self {
         // No request repeated a task or followed a failure, so there is no retry to blame.
         if !judgement.has_possible_retry {
             return Self::UnexplainedEffects;
@@ -154,11 +154,11 @@ impl Problem {
 }
 
 /// If no request took longer than the normal latency, both copies arrived together.
-fn are_simultaneous_copies(pair: &RepeatedEffect, simulator: &Live) -> bool {
+fn are_simultaneous_copies(pair: &RepeatedEffect, simulator: &LiveSimulator) -> bool {
     pair.is_copy() && simulator.longest_request_delay() <= simulator.trace().scenario().network.latency
 }
 
 /// Whether the service is a mock that does not support idempotency keys.
-fn is_keyless_mock(simulator: &Live) -> bool {
+fn is_keyless_mock(simulator: &LiveSimulator) -> bool {
     is_mock(simulator) && matches!(simulator.trace().scenario().contract.keys, Keys::Ignored | Keys::Refused)
 }

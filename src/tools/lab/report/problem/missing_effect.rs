@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use retryscope_core::model::contract::StoredOutcomes;
 use retryscope_core::model::fault::{CallFault, ServiceOutcome};
-use retryscope_core::sim::live::Live;
+use retryscope_core::sim::live::LiveSimulator;
 use retryscope_core::trace::OutcomeKind;
 
 use super::{Problem, fault_of};
@@ -18,7 +18,7 @@ use crate::lab::report::result::{KeyUse, LabResult};
 impl Problem {
     /// The first cause that fits is returned. A reused key must be tested before `has_success_for_every_task`, because
     /// a task that gets another task's replay also sees a success. Giving up fits almost any run, so it comes last.
-    pub(super) fn of_missing_effect(result: &LabResult, judgement: &Judgement, simulator: &Live) -> Self {
+    pub(super) fn of_missing_effect(result: &LabResult, judgement: &Judgement, simulator: &LiveSimulator) -> Self {
         let got_response_of_other_task = judgement.assessment.remarks.contains(&Remark::ForeignReplay);
         if got_response_of_other_task {
             Self::SharedKey
@@ -45,7 +45,7 @@ impl Problem {
 }
 
 /// Whether a real service seems to have dropped a write.
-fn has_request_without_effect(simulator: &Live) -> bool {
+fn has_request_without_effect(simulator: &LiveSimulator) -> bool {
     if is_mock(simulator) {
         return false;
     }
@@ -62,7 +62,7 @@ fn has_request_without_effect(simulator: &Live) -> bool {
 }
 
 /// Whether the mock stored an injected 500 under the client's key, so that every retry gets the same error.
-pub(super) fn has_stored_error(simulator: &Live) -> bool {
+pub(super) fn has_stored_error(simulator: &LiveSimulator) -> bool {
     let contract = &simulator.trace().scenario().contract;
     let stores_errors = is_mock(simulator) && contract.stores_keys() && contract.stores == StoredOutcomes::Everything;
     let has_sent_key = simulator.keys() > 0;

@@ -6,7 +6,7 @@
 //! The facts come from the `summary`, which is the report for the user, and from the engine's `judgement`, which has
 //! any [shortfall](crate::lab::engine::TestShortfall).
 
-use retryscope_core::sim::live::Live;
+use retryscope_core::sim::live::LiveSimulator;
 use retryscope_core::trace::{Refusal, Verdict};
 
 use super::Problem;
@@ -22,7 +22,7 @@ impl Problem {
     pub(in crate::lab::report) fn of(
         summary: &RunSummary,
         judgement: &Judgement,
-        simulator: &Live,
+        simulator: &LiveSimulator,
         options: &Options,
     ) -> Option<Self> {
         Self::of_interference_by_proxy(summary, judgement)
@@ -53,7 +53,7 @@ impl Problem {
     fn of_bad_retry_or_duplicate(
         summary: &RunSummary,
         judgement: &Judgement,
-        simulator: &Live,
+        simulator: &LiveSimulator,
         options: &Options,
     ) -> Option<Self> {
         // A defective retry or a changed path can cause a duplicate, as when the key is lost. So the causes come first.
@@ -172,7 +172,12 @@ impl Problem {
     }
 
     /// Finds a problem in the verdict or the client's report. Duplicates have already been ruled out.
-    fn of_outcome(summary: &RunSummary, judgement: &Judgement, simulator: &Live, options: &Options) -> Option<Self> {
+    fn of_outcome(
+        summary: &RunSummary,
+        judgement: &Judgement,
+        simulator: &LiveSimulator,
+        options: &Options,
+    ) -> Option<Self> {
         if summary.result.verdict.is_none() {
             return Some(summary.doubts.first().copied().map_or(Self::PartlyObserved, Self::Inconclusive));
         }

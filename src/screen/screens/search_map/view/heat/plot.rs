@@ -6,7 +6,7 @@
 //!        1 s       30 s      60 s      90 s
 //! ```
 //!
-//! `●` (`Glyph::Own`) marks the [current run](crate::runs#terms). Positions are `(column, row)`. `map.cells` lists the
+//! `●` (`Glyph::CurrentRun`) marks the [current run](crate::runs#terms). Positions are `(column, row)`. `map.cells` lists the
 //! runs that have been computed, row by row.
 
 use ratatui::Frame;
@@ -83,7 +83,7 @@ fn draw_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appearance, heat: &
             && current_row == row
             && let Some(cell) = screen_cells.get_mut(column)
         {
-            cell.set_symbol(appearance.glyph(Glyph::Own));
+            cell.set_symbol(appearance.glyph(Glyph::CurrentRun));
         }
     }
 }
@@ -119,9 +119,9 @@ fn draw_half_height_cells(frame: &mut Frame<'_>, area: Rect, appearance: Appeara
             let is_current = current == Some((column, row));
             let (symbol, style) = if cursor == (column, row) {
                 // The current run keeps its marker under the cursor.
-                (if is_current { Glyph::Own } else { Glyph::Chosen }, appearance.style(StyleRole::Cursor))
+                (if is_current { Glyph::CurrentRun } else { Glyph::Chosen }, appearance.style(StyleRole::Cursor))
             } else if is_current {
-                (Glyph::Own, appearance.selection())
+                (Glyph::CurrentRun, appearance.selection())
             } else {
                 // A half block has two colours: its foreground and its background.
                 match (fill_above, fill_below) {

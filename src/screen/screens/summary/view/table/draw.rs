@@ -58,7 +58,7 @@ impl SummaryTable {
         if let Some(cell) = visible_cursor
             && !marked.contains(&cell)
         {
-            self.draw_outline(frame, appearance, &[cell], StyleRole::HIGHLIGHT);
+            self.draw_outline(frame, appearance, &[cell], StyleRole::Highlight);
         }
 
         for strategy in self.columns.strategies.clone() {
@@ -130,7 +130,7 @@ impl SummaryTable {
             let style = if column.iter().all(|cell| marked.contains(cell)) {
                 appearance.filled(mark_role(input, &column))
             } else if cursor.is_some_and(|cell| cell.strategy == strategy) {
-                appearance.style(StyleRole::HIGHLIGHT)
+                appearance.style(StyleRole::Highlight)
             } else {
                 appearance.style(StyleRole::Title)
             };
@@ -154,7 +154,7 @@ impl SummaryTable {
 
             let name = truncate(appearance, &grid.faults[fault].name, row.width.into());
             let is_selected = cursor.is_some_and(|cell| cell.fault == fault);
-            let style = appearance.style(if is_selected { StyleRole::HIGHLIGHT } else { StyleRole::Title });
+            let style = appearance.style(if is_selected { StyleRole::Highlight } else { StyleRole::Title });
             write_line(frame, row, &LineBuilder::new(appearance).styled_text(name, style).into_line());
 
             if let Some(descriptions) = summary_descriptions(&grid.faults[fault].plan) {
@@ -186,7 +186,7 @@ impl SummaryTable {
         for area in cells.iter().map(|cell| self.area_of(*cell)).filter(|area| !area.is_empty()) {
             let row = area.y + (area.height - 1) / 2;
             for (x, direction) in [(area.x - 1, RIGHT), (area.right(), LEFT)] {
-                let style = appearance.style(StyleRole::HIGHLIGHT);
+                let style = appearance.style(StyleRole::Highlight);
                 fill(frame, Rect::new(x, row, 1, 1), appearance.arrowhead(direction), style);
             }
         }
@@ -196,7 +196,7 @@ impl SummaryTable {
 /// Marked cells get the colour of success if all their runs end correctly, and the usual highlight otherwise.
 fn mark_role(input: &PageInput<'_>, cells: &[Cell]) -> StyleRole {
     let is_right = |cell: &Cell| input.view.grid.outcome(*cell).is_some_and(|(_, kind)| kind == OutcomeKind::Right);
-    if cells.iter().all(is_right) { StyleRole::Good } else { StyleRole::HIGHLIGHT }
+    if cells.iter().all(is_right) { StyleRole::Good } else { StyleRole::Highlight }
 }
 
 /// Whether the lesson page points to this cell.

@@ -175,7 +175,7 @@ impl Stage<'_> {
     /// reads the message.
     fn head_symbol(&self, message: &Message) -> &'static str {
         let appearance = self.scene.appearance;
-        if self.is_unread(message) { appearance.glyph(Glyph::UNREAD) } else { appearance.arrowhead(direction(message)) }
+        if self.is_unread(message) { appearance.glyph(Glyph::Unread) } else { appearance.arrowhead(direction(message)) }
     }
 
     /// How much of this period the animation has covered, in thousandths. A period of no length is complete.
