@@ -32,7 +32,6 @@ const CORE: Layers = Layers {
         &["challenge"],
         &["advise"],
         &["report"],
-        &["internal"],
     ],
 };
 
@@ -56,7 +55,14 @@ const SEARCH: Layers = Layers {
 const TOOLS: Layers = Layers {
     crate_root: "src/tools",
     parent: "",
-    order: &[&["evidence", "process"], &["http"], &["mcp"], &["count"], &["lab", "probe", "import", "guard"]],
+    order: &[
+        &["evidence", "process"],
+        &["http"],
+        &["mcp"],
+        &["count"],
+        &["lab", "probe", "import", "guard"],
+        &["parsers"],
+    ],
 };
 
 const LAB: Layers = Layers {
@@ -219,7 +225,7 @@ fn every_module_has_a_layer() {
     for layers in [CORE, SEARCH, SCREEN, TOOLS, LAB] {
         for file in rust_files(&layers.directory()).iter().filter(|file| file.parent() == Some(&layers.directory())) {
             let name = file.file_stem().unwrap().to_str().unwrap();
-            assert!(layers.level(name).is_some() || ["lib", "internal"].contains(&name), "{}", file.display());
+            assert!(layers.level(name).is_some() || name == "lib", "{}", file.display());
         }
     }
 }
@@ -259,7 +265,7 @@ fn the_root_crate_reaches_the_tools_only_through_their_commands() {
     }
 
     let root = support::repository("src");
-    for file in ["room", "export", "cli", "internal"].into_iter().flat_map(|module| rust_files(&root.join(module))) {
+    for file in ["room", "export", "cli"].into_iter().flat_map(|module| rust_files(&root.join(module))) {
         let own_path = file.strip_prefix(&root).unwrap().with_extension("");
         if own_path.starts_with("cli/tools") {
             continue;
@@ -301,14 +307,6 @@ fn every_way_to_reach_a_forbidden_module_is_found() {
         let paths = used_paths(source, Path::new(module));
         assert_eq!(paths.iter().all(|path| layers.allows(name, path)), is_allowed, "{module}: {source}");
     }
-}
-
-#[test]
-fn the_internal_module_of_the_core_only_re_exports() {
-    let definition = Regex::new(r"\b(fn|struct|enum|trait|impl|const|static|type) |mod \w+;").unwrap();
-    let source = fs::read_to_string(support::repository("src/core/internal.rs")).unwrap();
-    let mut code = source.lines().filter(|line| !line.trim_start().starts_with("//"));
-    assert_eq!(code.find(|line| definition.is_match(line)), None);
 }
 
 /// The manifests of these crates set `test = false`, so a unit test there would never run.

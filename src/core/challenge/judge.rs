@@ -252,7 +252,7 @@ impl Grade {
     }
 
     fn best(score: Score, feedback: String) -> Self {
-        Self { score: Some(score), at_par: true, feedback: feedback, counterexample: None }
+        Self { score: Some(score), at_par: true, feedback, counterexample: None }
     }
 
     fn short_of_best(score: Score, feedback: String) -> Self {
@@ -260,7 +260,7 @@ impl Grade {
     }
 
     fn unsolved(feedback: String) -> Self {
-        Self { score: None, at_par: false, feedback: feedback, counterexample: None }
+        Self { score: None, at_par: false, feedback, counterexample: None }
     }
 
     fn inconclusive(skipped_runs: u64) -> Self {

@@ -610,7 +610,7 @@ fn a_key_hashed_from_reworded_arguments_is_not_safe_and_gets_the_recipe() {
     let advice = advise(&hashed);
     assert_eq!(advice.counterexample().expect("a run").simulate().expect("a short run").ledger().len(), 2);
     let fixed = fixed_strategy(&advice);
-    assert!(fixed.drift.is_none() && fixed.key.pin_options().is_some());
+    assert!(fixed.key.pin_options().is_some() && advice.approximate_recommendation().strategy.drift.is_none());
     // Any other answer about the key takes the rewording back.
     for key in ["none", "per-attempt", "per-run", "per-intent"] {
         assert_eq!(answered(&hashed, "client-key", key).strategy.drift, None, "{key}");

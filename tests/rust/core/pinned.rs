@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use strum::VariantNames as _;
 
 use self::Expected::{Always, ByFault};
-use crate::support::text::{assert_contains, assert_starts_with};
+use crate::support::text::assert_contains;
 
 const FAULTS: [&str; 4] = ["none", "lost-ack", "late-commit", "redelivery"];
 
@@ -290,19 +290,18 @@ fn a_record_changes_no_event_of_the_sixteen_runs() {
 }
 
 #[test]
-fn the_released_reader_refuses_what_it_would_drop() {
-    struct Case {
-        file: Value,
-        field: &'static str,
-    }
+fn a_scenario_runs_like_its_file() {
+    let words = ["agent-restarts", "no-responses", "second-worker", "model-rewords", "person-decides"];
+    for what_if in words {
+        let text = file(pinned("23h"), "lost-ack", &[what_if]).to_string();
+        let spec = RunSpec::from_json(&text).unwrap();
 
-    for Case { file, field } in [
-        Case { file: file(pinned("23h"), "none", &[]), field: "strategy.key" },
-        Case { file: file(json!({ "key": "none" }), "none", &["agent-restarts"]), field: "whatIf" },
-    ] {
-        let error = Scenario::from_json(&file.to_string()).expect_err(field).to_string();
+        let from_scenario = retryscope::sim::simulate(&Scenario::from_json(&text).unwrap()).unwrap();
+        let from_settings = retryscope::sim::simulate(spec.settings()).unwrap();
 
-        assert_starts_with(&error, field);
+        let expected = spec.simulate().unwrap();
+        assert_eq!(from_scenario.events(), expected.events(), "{what_if}");
+        assert_eq!(from_settings.events(), expected.events(), "{what_if}");
     }
 }
 

@@ -115,7 +115,7 @@ fn errors_give_the_path_the_value_and_the_allowed_values() {
         ("/task/args/amountCents", json!(49.5), format!("task.args.amountCents: found 49.5, allowed: {amount}")),
         ("/strategy/timeout", json!(30), format!("strategy.timeout: found 30, allowed: {span}")),
         ("/strategy/maxAttempts", json!("3"), "strategy.maxAttempts: found \"3\", allowed: a whole number from 1 to 1000".into()),
-        ("/strategy/key", json!(true), "strategy.key: found true, allowed: none, per-attempt, per-intent, per-run or after-first".into()),
+        ("/strategy/key", json!(true), "strategy.key: found true, allowed: none, per-attempt, per-intent, per-run, after-first, hashed or pinned".into()),
         ("/strategy/verifyKnowsLag", json!(1), "strategy.verifyKnowsLag: found 1, allowed: true or false".into()),
         ("/fault/plan/0/service", json!(7), format!("fault.plan[0].service: found 7, {outcomes}")),
         ("/fault/plan/0/service", json!("crashs"), format!("fault.plan[0].service: found \"crashs\" (did you mean \"crash\"?), {outcomes}")),
@@ -140,7 +140,7 @@ fn errors_give_the_path_the_value_and_the_allowed_values() {
         ("/contract", json!(["keyed"]), format!("contract: found an array, allowed: {contracts}")),
         // Unknown names.
         ("/strategey", json!("x"), format!("strategey: unknown field (did you mean \"strategy\"?); allowed: {fields}")),
-        ("/strategy/retries", json!(3), "strategy.retries: unknown field; allowed: name, key, verify, maxAttempts, timeout, backoff, onRefused, onExhausted, onTimeout, onServerError, onReset, onConflict, onUnavailable, onUnverified, verifyAfter, verifyKnowsLag, memo, transport, drift, crash".into()),
+        ("/strategy/retries", json!(3), "strategy.retries: unknown field; allowed: name, key, keyLifetime, material, verify, maxAttempts, timeout, backoff, onRefused, onExhausted, onTimeout, onServerError, onReset, onConflict, onUnavailable, onUnverified, verifyAfter, verifyKnowsLag, memo, transport, drift, crash".into()),
         ("/task/amount", json!(3), "task.amount: unknown field; allowed: id, tool, args, effect".into()),
         ("/network/loss", json!(3), "network.loss: unknown field; allowed: latency".into()),
         ("/fault/plans", json!([]), "fault.plans: unknown field (did you mean \"plan\"?); allowed: name, plan".into()),

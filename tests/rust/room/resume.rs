@@ -23,6 +23,8 @@ use super::seats::Browser;
 use crate::support::effort;
 use crate::terminal::session::{CTRL_C, CTRL_S, Session, TIMEOUT, assert_exits};
 
+/// Longer than the time for which a new question refuses the forward keys.
+const PAUSE_ON_NEW_QUESTION: Duration = Duration::from_millis(700);
 const QUIZ_BEFORE: &str = "m\x1b[H\r";
 const LEVELS: &str = "m\x1b[H\x1b[B\x1b[B\r";
 const QUIZ_AFTER: &str = "m\x1b[H\x1b[B\x1b[B\x1b[B\r";
@@ -73,7 +75,7 @@ impl Host {
     fn press(&mut self, keys: &str) {
         // A new question refuses the forward keys.
         if keys == FORWARD && self.session.title_bar().contains(" Question ") {
-            thread::sleep(Duration::from_millis(700));
+            thread::sleep(PAUSE_ON_NEW_QUESTION);
         }
         self.session.send(keys.as_bytes());
     }
@@ -101,7 +103,13 @@ impl Host {
     fn take_quiz(&mut self, quiz: &str, phone: &mut Phone) {
         for question in 1..=6 {
             self.turn_to(if question == 1 { quiz } else { FORWARD }, question);
-            let round = round_of(&state(phone));
+            // If the question was on screen already, the menu may still be open over it.
+            let mut round = None;
+            crate::terminal::session::wait_for("a question", || {
+                round = state(phone)["question"].as_u64();
+                round.is_some()
+            });
+            let round = round.unwrap().try_into().unwrap();
             while phone.vote(round, 0) == 429 {
                 thread::sleep(Duration::from_millis(200));
             }

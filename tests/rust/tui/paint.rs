@@ -131,12 +131,9 @@ struct Observation {
 
 impl Observation {
     fn of(app: &mut App) -> Self {
-        let message = app.status_message().cloned();
-        app.clear_message();
+        let message = app.status_message_mut().take();
         let screen = render(app, SIZE);
-        if let Some(message) = message {
-            app.show_message(message);
-        }
+        *app.status_message_mut() = message;
         Self { clock: app.clock_time(), player: app.player(), screen }
     }
 }

@@ -5,8 +5,8 @@
 
 use std::process::Output;
 
-use retryscope::model::Scenario;
 use retryscope::model::spec::RunSpec;
+use retryscope::model::strategy::KeySource;
 use retryscope_core::lesson::Lesson;
 use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::LessonState;
@@ -32,9 +32,11 @@ fn is_whole(run: &RunSpec) -> bool {
 }
 
 #[test]
-fn its_settings_alone_would_give_another_result() {
+fn the_result_depends_on_the_pinned_key() {
+    let without_record = spec().edited(|scenario| scenario.strategy.key = KeySource::PerIntent);
+
     assert_eq!(spec().simulate().unwrap().ledger().len(), 1);
-    assert_eq!(RunSpec::from_scenario(Scenario::clone(spec().settings())).simulate().unwrap().ledger().len(), 3);
+    assert_eq!(without_record.simulate().unwrap().ledger().len(), 3);
 }
 
 #[test]

@@ -38,7 +38,7 @@ impl Challenge {
                 let trick_limit = counted(self.rules.move_limit, "trick");
                 let plans_feedback = &by_plans.feedback;
                 let feedback = format!("None of the {games} games with up to {trick_limit} wins. {plans_feedback}");
-                Grade { feedback: feedback, ..by_plans }
+                Grade { feedback, ..by_plans }
             }
         }
     }

@@ -23,7 +23,7 @@ pub(super) fn all_earlier() -> Vec<Challenge> {
 }
 
 pub(crate) fn start(challenge: &Challenge) -> Scenario {
-    challenge.initial_run().base_scenario().clone()
+    challenge.initial_run().approximation()
 }
 
 pub(crate) fn submit(challenge: &Challenge, scenario: &Scenario) -> Grade {

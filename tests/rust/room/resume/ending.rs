@@ -1,11 +1,11 @@
 //! After the second quiz, a workshop resumes only if someone has voted or solved a level since.
 
-use std::fs;
+use std::{fs, thread};
 
 use rustix::process::Signal;
 use serde_json::Value;
 
-use super::{BACK, Browser, END, FORWARD, Host, LEVELS, Phone, QUIZ_AFTER, round_of, state};
+use super::{BACK, Browser, END, FORWARD, Host, LEVELS, PAUSE_ON_NEW_QUESTION, Phone, QUIZ_AFTER, round_of, state};
 use crate::support::data;
 use crate::terminal::session::{CTRL_C, CTRL_S};
 
@@ -118,10 +118,9 @@ fn earlier_levels_and_hands_and_a_game_that_is_not_won_let_the_next_group_start_
     host.press("1+");
     host.wait_for("1 voted;");
     // While the question is open, the levels would ask for a confirmation.
-    for page in ["3/7", "4/7"] {
-        host.press(FORWARD);
-        host.wait_for(page);
-    }
+    thread::sleep(PAUSE_ON_NEW_QUESTION);
+    host.press(FORWARD);
+    host.wait_for("3/7");
     open_levels(&mut host, &mut player);
     player.keys(WIN_FIRST_LEVEL);
     finish_second_quiz(&mut host, &mut player.phone);

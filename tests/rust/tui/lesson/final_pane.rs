@@ -1,5 +1,6 @@
 //! The lesson's last page: the one summary, its runs, and the questions from the audience.
 
+use retryscope::model::spec::RunSpec;
 use retryscope::model::{Scenario, Time};
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::runs::grid::Cell;
@@ -48,6 +49,9 @@ fn every_run_can_be_selected_stepped_through_and_left() {
     for (index, mut scenario) in Scenario::presets().enumerate() {
         scenario.task.id = retryscope::model::task::Name::new("invoice-7").expect("a name");
         let mut app = last_page();
+        // The summary gives the pinned key its record.
+        let scenario = RunSpec::from_scenario(scenario.clone()).with_strategy_adding_record(&scenario.strategy);
+        let scenario = scenario.settings().clone();
         let cell = app.grid().cells().find(|cell| app.grid().scenario(*cell) == scenario).expect("a cell");
         press(&mut app, &format!("↑ {} {} Enter", "↓ ".repeat(cell.fault), "← ".repeat(3 - cell.strategy)));
         assert_eq!(

@@ -1,6 +1,7 @@
 //! Checks that hold for every page of the lesson.
 
 use retryscope::model::Text;
+use retryscope_core::lesson::BeatStaging;
 use retryscope_core::lesson::Lesson;
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::lesson::state::{LessonState, PageKind};
@@ -193,6 +194,8 @@ fn a_lesson_with_overlong_text_can_still_be_presented() {
     let mut lesson = Lesson::built_in();
     lesson.title = long.clone();
     for beat in &mut lesson.beats {
+        // Every page shows its sentences if none is a slide.
+        beat.staging = BeatStaging::default();
         beat.say = vec![long.clone()];
         for option in beat.question.iter_mut().flat_map(|question| &mut question.options) {
             option.text = long.clone();

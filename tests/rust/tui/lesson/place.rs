@@ -1,5 +1,6 @@
 //! A speaker never loses the talk: the summary is the same however it is reached, and one key cannot quit.
 
+use retryscope::model::strategy::KeySource;
 use retryscope::model::{Fault, Strategy, Task};
 use retryscope_core::lesson::{Lesson, full_text};
 use retryscope_screen::app::{App, Screen};
@@ -13,7 +14,7 @@ use crate::tui::paint::{press, press_in_vain, press_unchecked, screen};
 
 /// A page whose run has a strategy of its own, and a rewording.
 fn mid_talk() -> App {
-    page_where(|lesson| lesson.page().kind == PageKind::Answer && lesson.beat().run.settings().strategy.drift.is_some())
+    page_where(|lesson| lesson.page().kind == PageKind::Answer && lesson.beat().run.rewording().is_some())
 }
 
 fn with_closing_page() -> App {
@@ -48,7 +49,7 @@ fn the_summary_has_the_talks_runs_and_questions_however_it_is_reached() {
     for (keys, has_closing_page) in effort::sampled(ways.into_iter().flat_map(|keys| [(keys, false), (keys, true)]), 3)
     {
         let mut app = if has_closing_page { with_closing_page() } else { lesson() };
-        while app.lesson_state().beat().run.settings().strategy.drift.is_none() {
+        while app.lesson_state().beat().run.key_source() != &KeySource::Hashed {
             super::forward(&mut app);
         }
         press(&mut app, keys);
