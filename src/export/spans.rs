@@ -189,7 +189,7 @@ impl SpanBuilder<'_> {
                 self.fail_server_span(request, at, "the service crashed".to_owned());
             }
             EventKind::DroppedInOutage { message } => {
-                self.fail_server_span(message, at, "the service is down".to_owned())
+                self.fail_server_span(message, at, "the service is down".to_owned());
             }
             // The other events add nothing. The macros are patterns for groups of events, such as the agent's backoffs
             // and crashes, and may include some that were handled above.

@@ -1,4 +1,4 @@
-//! Operating-system support for retryscope. This crate is internal: its API can change in any release.
+//! Operating-system support for retryscope.
 //!
 //! The `unix` and `windows` folders implement the same modules, so no other crate needs a `cfg` for the target. Start
 //! reading at a module's file in `unix`.

@@ -3,8 +3,6 @@
 //! They are one program, so that they are linked once, and so that tests that wait run beside tests that compute.
 //! To run one area, name it: `cargo test --test rust tui::`.
 
-#![expect(clippy::disallowed_methods, reason = "the released entry points are tested too")]
-
 mod support;
 
 mod architecture;

@@ -40,6 +40,6 @@ pub(super) fn try_add_rewording(spec: &RunSpec) -> Option<RunSpec> {
 /// The same run with a model that repeats its words exactly.
 pub(super) fn without_rewording(spec: &RunSpec) -> RunSpec {
     spec.edited(|scenario| {
-        scenario.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording)
+        scenario.circumstances.retain(|circumstance| circumstance.kind() != CircumstanceKind::Rewording);
     })
 }

@@ -191,6 +191,6 @@ pub(super) fn why_it_never_completes(run: &RunSpec, check: &SweepResult) -> Opti
 /// Whether the run without faults is right after this change.
 fn completes_with(run: &RunSpec, change: fn(&mut Scenario)) -> bool {
     let faultless = without_fault_or_expectations(&run.with_circumstances_inlined());
-    let changed = faultless.edited(|scenario| change(scenario));
+    let changed = faultless.edited(change);
     changed.simulate().is_ok_and(|trace| trace.worst() == OutcomeKind::Right)
 }

@@ -156,12 +156,11 @@ fn of_rows(spec: &RunSpec, rows: fn(&AgentProfile) -> Vec<table::AssumptionRow>)
     let mut all: Vec<Assumption> = Vec::new();
     for profile in AgentProfile::all_in(spec).into_iter().map(Arc::new) {
         for table::AssumptionRow { kind, clause, time_limit } in rows(&profile) {
-            match all.iter_mut().find(|known| known.kind == kind && known.clause == clause) {
-                Some(known) => known.profiles.push(Arc::clone(&profile)),
-                None => {
-                    let profiles = vec![Arc::clone(&profile)];
-                    all.push(Assumption { kind, clause, time_limit, interruption: None, profiles });
-                }
+            if let Some(known) = all.iter_mut().find(|known| known.kind == kind && known.clause == clause) {
+                known.profiles.push(Arc::clone(&profile));
+            } else {
+                let profiles = vec![Arc::clone(&profile)];
+                all.push(Assumption { kind, clause, time_limit, interruption: None, profiles });
             }
         }
     }

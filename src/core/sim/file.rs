@@ -6,7 +6,6 @@ use crate::model::spec::RunSpec;
 use crate::trace::Trace;
 
 /// A scenario file that is ready to simulate.
-
 ///
 /// ```
 /// use retryscope_core::sim::ScenarioFile;
@@ -31,7 +30,6 @@ impl ScenarioFile {
 
     /// Runs the file to its end, as `retryscope run` does, and returns every event in time order.
     ///
-
     /// # Errors
     ///
     /// [`TooManyEvents`] if the run exceeds [`EVENTS_MAX`](super::EVENTS_MAX) events.

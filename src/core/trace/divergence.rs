@@ -202,7 +202,7 @@ fn without_key_and_message_ids(mut payload: Payload) -> Payload {
     match &mut payload {
         Payload::Request { copy_of, key, .. } => (*copy_of, *key) = (None, None),
         Payload::Response { to, .. } | Payload::LookupResult { to, .. } | Payload::LookupFailed { to } => {
-            *to = BLANK_ID
+            *to = BLANK_ID;
         }
         Payload::Lookup { .. } | Payload::Notice { .. } => {}
     }

@@ -156,7 +156,7 @@ fn line(line: &CodeLine, is_diff: bool) -> Element {
     let (tag, marker) = match line.change {
         Change::Added => ("ins", "+ "),
         Change::Removed => ("del", "- "),
-        _ => ("span", if is_diff { "  " } else { "" }),
+        Change::Same => ("span", if is_diff { "  " } else { "" }),
     };
     let flaw = line.flaw.map(|flaw| element("em").text(format!("× {flaw}")));
     element(tag)

@@ -44,6 +44,7 @@ pub(super) struct PageContents {
 
 /// A [`Screen`], with the state that lasts as long as its place. State that outlives a place is a field of the app.
 #[derive(Debug)]
+#[expect(clippy::large_enum_variant, reason = "only a few places are open at once")]
 pub(super) enum ScreenState {
     /// `comparison` is set if the page shows several runs side by side.
     LessonPage {

@@ -77,8 +77,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, sli
             let area = draw_narration(frame, body, input, checklist_rows);
             draw_checklist(frame, area, input.view.appearance, parties);
         }
-        // `Slide::Code`. The enum is non-exhaustive.
-        _ => draw_code(frame, body, input),
+        Slide::Code => draw_code(frame, body, input),
     }
 }
 

@@ -28,7 +28,7 @@ fn assert_status_of_both(file: &Value, expected: i32) {
     }
 }
 
-fn approximate_recommendation(file: &Value) -> Value {
+fn recommended_scenario(file: &Value) -> Value {
     let (_, output) = run_on_file("advise --format json", file);
     super::parsed(&output)["recipe"].take()
 }
@@ -124,7 +124,7 @@ fn only_an_expected_false_success_excuses_another_amount() {
 
 #[test]
 fn the_advice_keeps_the_account_material_and_then_passes() {
-    let mut fixed = approximate_recommendation(&transfer_with_drift(&json!({ "iban": "FR14", "timestamp": 18 })));
+    let mut fixed = recommended_scenario(&transfer_with_drift(&json!({ "iban": "FR14", "timestamp": 18 })));
     fixed["fault"] = json!("lost-request");
 
     let material = json!(["amountCents", "cardToken", "customer", "iban", "justification", "to"]);
@@ -137,7 +137,7 @@ fn the_fix_removes_an_account_that_only_a_retry_adds() {
     let drift = json!({ "fromAttempt": 2, "keyFollows": false, "args": { "iban": "FR14" } });
     let file = json!({ "strategy": { "key": "none", "drift": drift }, "fault": "lost-request" });
 
-    let fixed = approximate_recommendation(&file);
+    let fixed = recommended_scenario(&file);
 
     assert_eq!(fixed["strategy"]["drift"], Value::Null);
 }

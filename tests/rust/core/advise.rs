@@ -63,7 +63,7 @@ fn fix_summary(advice: &Advice) -> String {
     advice.ticket().fix_lines("").join(" ")
 }
 
-/// The questions without the answer `pinned`, which a `Scenario` cannot hold.
+/// The questions without the answer `pinned`, which `Answer::apply` only approximates.
 fn questions() -> Vec<Question> {
     let mut questions = all_questions();
     for question in &mut questions {

@@ -133,7 +133,7 @@ fn no_move_changes_the_past_under_any_strategy_or_contract() {
         json!(["hold", "copy", "crash", "second-worker", "second-operation"]),
         json!(["lose", "hold", "crash", "second-worker", "reword"]),
     ];
-    let presets = Strategy::plain_presets().cloned().map(|strategy| json!(strategy.name));
+    let presets = Strategy::plain_presets().map(|strategy| json!(strategy.name));
     let strategies: Vec<Value> = presets.chain([json!({"key": "pinned"}), json!({"key": "hashed"})]).collect();
     let presets = Contract::all().into_iter().map(|contract| json!(contract.name));
     let contracts: Vec<Value> =

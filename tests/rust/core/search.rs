@@ -358,7 +358,7 @@ fn searched_outages_cover_every_millisecond() {
 #[test]
 fn counterexamples_reproduce_and_are_minimal() {
     let mut found = 0;
-    for strategy in Strategy::plain_presets().cloned() {
+    for strategy in Strategy::plain_presets() {
         for contract in effort::sampled(Contract::all(), 6) {
             for forbid in Forbid::all() {
                 let scenario = Scenario {

@@ -40,8 +40,8 @@ fn each(rows: &[(&str, &str)], say: impl Fn(&str) -> String) {
 #[test]
 fn presets_are_described() {
     let mut said = String::new();
-    for Strategy { name, .. } in Strategy::plain_presets().cloned() {
-        writeln!(said, "{name}: {}", Strategy::preset(&name).unwrap().describe()).unwrap();
+    for Strategy { name, .. } in Strategy::plain_presets() {
+        writeln!(said, "{name}: {}", Strategy::preset(name).unwrap().describe()).unwrap();
     }
     for fault in Fault::all() {
         writeln!(said, "{}: {}", fault.name, fault.plan.describe()).unwrap();

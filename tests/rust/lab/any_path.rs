@@ -10,8 +10,7 @@ use retryscope_tools::lab::options::Options;
 use crate::lab::sockets::{charges, exchange, request, setup};
 
 pub(crate) fn open(fault: &str, change: impl FnOnce(&mut Options)) -> Lab {
-    let mut options = Options::default();
-    options.any_path = Some(String::new());
+    let mut options = Options { any_path: Some(String::new()), ..Options::default() };
     change(&mut options);
     let setup = Setup { lost: LossMode::Reset, ..setup(fault) };
     Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup, None, options).expect("a free port")

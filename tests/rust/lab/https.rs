@@ -33,8 +33,7 @@ const PAYS: &str = "RETRYSCOPE_TEST_PAYS";
 const REJECTED: &str = "The client rejected the lab's certificate";
 
 fn open_https(setup: Setup, server: Option<&Server>) -> Lab {
-    let mut options = Options::default();
-    options.https = true;
+    let options = Options { https: true, ..Options::default() };
     let upstream = server.map(|server| Upstream {
         address: address(&server.url()).expect("a URL"),
         match_patterns: vec!["POST /*".parse().expect("a pattern")],

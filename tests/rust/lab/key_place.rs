@@ -31,9 +31,7 @@ fn setup_as(contract: &str, fault: &str) -> Setup {
 
 /// Sends a request twice to the mock of `--any-path`, which loses the first response.
 fn resend(contract: &str, key: Option<&str>, [path, headers, body]: [&str; 3]) -> RunSummary {
-    let mut options = Options::default();
-    options.any_path = Some(String::new());
-    options.key = key.map(str::to_owned);
+    let options = Options { any_path: Some(String::new()), key: key.map(str::to_owned), ..Options::default() };
     let lab = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup_as(contract, "lost-ack"), None, options).unwrap();
     for _ in 0..2 {
         _ = exchange(&lab, &request("POST", path, headers, body));
@@ -118,8 +116,7 @@ fn a_key_in_any_other_string_prevents_no_duplicate() {
 
 #[test]
 fn a_key_that_changes_in_the_variables_of_graphql_fails() {
-    let mut options = Options::default();
-    options.any_path = Some(String::new());
+    let options = Options { any_path: Some(String::new()), ..Options::default() };
     let lab = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup_as("keyed", "lost-ack"), None, options).unwrap();
 
     for key in ["k1", "k2"] {
@@ -135,8 +132,7 @@ fn the_key_option_had_no_effect_only_if_no_request_has_that_place() {
     assert!(resend("keyed", Some("letters.ref"), IN_LIST).json().contains("--key had no effect"));
 
     // The mock payment API takes the key out of the body before it names the task.
-    let mut options = Options::default();
-    options.key = Some("idempotency_key".to_owned());
+    let options = Options { key: Some("idempotency_key".to_owned()), ..Options::default() };
     let lab = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup_as("square", "none"), None, options).unwrap();
     let body = r#"{"customer":"acme","amountCents":1,"idempotency_key":"k"}"#;
     assert_eq!(exchange(&lab, &request("POST", "/charges", "", body)).unwrap().status, 201);

@@ -81,9 +81,7 @@ fn order(lab: &Lab, key: Option<&str>) -> std::io::Result<Answer> {
 
 /// For a service that writes before it responds, so that the end of a run need not wait.
 fn synchronous() -> Options {
-    let mut options = Options::default();
-    options.settle = Some(Duration::ZERO);
-    options
+    Options { settle: Some(Duration::ZERO), ..Options::default() }
 }
 
 /// A lab that treats every POST as a write.

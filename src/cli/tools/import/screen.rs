@@ -64,7 +64,7 @@ fn list_entry(finding: &Finding) -> FindingEntry {
     let severity = match finding.kind {
         FindingKind::Duplicate => Severity::Duplicate,
         FindingKind::PossibleDuplicate => Severity::Possible,
-        _ => Severity::Other,
+        FindingKind::Missing => Severity::Other,
     };
     let mut entry = FindingEntry::new(severity, finding.kind.to_string(), finding.headline(), finding.location());
     let line = finding.line.map(|line| format!(":{line}")).unwrap_or_default();

@@ -83,10 +83,7 @@ impl McpOptions {
     }
 
     pub(super) fn settings(&self) -> Settings {
-        let mut settings = Settings::default();
-        settings.http_errors = self.errors == ErrorStyle::Http;
-        settings.count_tool.clone_from(&self.count_tool);
-        settings
+        Settings { http_errors: self.errors == ErrorStyle::Http, count_tool: self.count_tool.clone() }
     }
 }
 

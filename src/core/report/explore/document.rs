@@ -82,8 +82,7 @@ fn counterexample_json(failure: &Failure, search: &Exploration) -> Value {
         Trigger::LateRequests => "every-request-late",
         Trigger::OrdinaryEvent => "ordinary-event",
         Trigger::Witness => "witness",
-        // `Trigger::Faults`, which is a plan. The enum is non-exhaustive, so the match needs a wildcard.
-        _ => "faults",
+        Trigger::Faults => "faults",
     };
     json!({
         "faults": example.plan.len(), "settledAtMs": example.at, "forbidden": example.forbidden.name(),

@@ -12,6 +12,7 @@ use crate::model::contract::{
 use crate::model::{Contract, SimDuration};
 
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(super) struct ServiceProfile {
     /// How long the service keeps a key. `None` if keys never expire.
     pub(super) retention: Option<SimDuration>,

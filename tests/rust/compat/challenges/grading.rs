@@ -60,7 +60,6 @@ fn with_plan(challenge: &Challenge, plan: &str) -> Scenario {
 }
 
 fn with_every_circumstance(challenge: &Challenge) -> RunSpec {
-    let challenge = challenge;
     challenge.initial_run().edited(|scenario| scenario.circumstances = challenge.possible_circumstances())
 }
 
@@ -69,7 +68,6 @@ fn judge_plan(challenge: &Challenge, plan: &str) -> Option<Grade> {
 }
 
 fn judge_hashed(challenge: &Challenge) -> Grade {
-    let challenge = challenge;
     challenge
         .judge_fix_or_claim(
             &challenge.initial_run().edited(|scenario| scenario.strategy = Strategy::hashed_key_preset().clone()),

@@ -113,8 +113,7 @@ impl Case {
     }
 
     fn options(&self) -> Options {
-        let mut options = Options::default();
-        options.key = self.names_task.then(|| "reference".to_owned());
+        let mut options = Options { key: self.names_task.then(|| "reference".to_owned()), ..Options::default() };
         if self.states_effects {
             options.expect = NonZeroU32::new(self.tasks.len().try_into().unwrap());
         }

@@ -23,9 +23,7 @@ const PAIRS: [[Step; 2]; 7] = [
 const SAME_KIND: [Step; 2] = [("/sql", "", r#"{"q":"select pen"}"#), ("/sql", "", r#"{"q":"insert book"}"#)];
 
 fn expecting_one() -> Options {
-    let mut options = Options::default();
-    options.expect = NonZeroU32::new(1);
-    options
+    Options { expect: NonZeroU32::new(1), ..Options::default() }
 }
 
 /// Deduplicates by key.

@@ -93,8 +93,7 @@ fn the_expected_number_settles_other_claims_without_a_warning_about_a_second_tas
 
 #[test]
 fn an_equal_subject_does_not_excuse_the_lost_transfer_of_another_organisation() {
-    let mut options = Options::default();
-    options.expect = NonZeroU32::new(2);
+    let options = Options { expect: NonZeroU32::new(2), ..Options::default() };
     let service =
         Counted::open(
             "lost-ack",
@@ -113,8 +112,7 @@ fn an_equal_subject_does_not_excuse_the_lost_transfer_of_another_organisation() 
 
 #[test]
 fn a_retry_with_a_new_operation_id_and_other_claims_does_not_pass() {
-    let mut options = Options::default();
-    options.key = Some("x-order".to_owned());
+    let options = Options { key: Some("x-order".to_owned()), ..Options::default() };
     let service = Counted::open("lost-ack", options, append);
 
     for attempt in [1, 2] {

@@ -66,10 +66,12 @@ impl Comparison {
         let service = Arc::new(Service::new(case));
         let handler = Arc::clone(&service);
         let server = serve(move |request, stream| handler.handle(request, stream));
-        let mut options = Options::default();
-        options.at_most_once = report.is_some();
-        options.https = case.is_https;
-        options.key = case.key_option.map(str::to_owned);
+        let mut options = Options {
+            at_most_once: report.is_some(),
+            https: case.is_https,
+            key: case.key_option.map(str::to_owned),
+            ..Options::default()
+        };
         if case.intent == Intent::Stated {
             options.expect = u32::try_from(case.tasks * case.rows).ok().and_then(NonZeroU32::new);
         }

@@ -10,9 +10,7 @@ const DUPLICATE: Option<Verdict> = Some(Verdict::Duplicate);
 const MISSING: Option<Verdict> = Some(Verdict::Missing);
 
 fn expecting(effects: u32) -> Options {
-    let mut options = Options::default();
-    options.expect = NonZeroU32::new(effects);
-    options
+    Options { expect: NonZeroU32::new(effects), ..Options::default() }
 }
 
 /// Each letter is one request for that item. The record must agree with the verdict.

@@ -43,9 +43,7 @@ pub(super) fn append(request: &Request, rows: &mut Vec<String>) -> (u16, Value) 
 }
 
 fn keyed(name: Option<&str>) -> Options {
-    let mut options = Options::default();
-    options.key = name.map(str::to_owned);
-    options
+    Options { key: name.map(str::to_owned), ..Options::default() }
 }
 
 #[test]
@@ -369,8 +367,7 @@ fn an_overlapping_attempt_that_its_retry_cannot_deduplicate_is_no_pass() {
 #[test]
 fn a_deduplicated_rewording_does_not_excuse_a_job_that_ran_twice() {
     for loses_lamp in [false, true] {
-        let mut options = Options::default();
-        options.expect = std::num::NonZeroU32::new(3);
+        let options = Options { expect: std::num::NonZeroU32::new(3), ..Options::default() };
         let service = Counted::open("lost-ack", options, |request, rows| {
             let body = String::from_utf8_lossy(&request.body);
             if body.contains("one book") {
@@ -398,8 +395,7 @@ fn a_deduplicated_rewording_does_not_excuse_a_job_that_ran_twice() {
 #[test]
 fn a_deduplicated_rewording_does_not_excuse_a_retry_on_a_backup_route() {
     for (backup_item, passes) in [("tea", false), ("coffee", true)] {
-        let mut options = Options::default();
-        options.expect = std::num::NonZeroU32::new(3);
+        let options = Options { expect: std::num::NonZeroU32::new(3), ..Options::default() };
         let service = Counted::open("lost-ack", options, |request, rows| {
             let body = String::from_utf8_lossy(&request.body);
             let is_last_tea = body.contains("tea") && rows.len() == 2;

@@ -7,10 +7,7 @@ use super::groupings::{Counted, append};
 use super::*;
 
 fn expecting(effects: u32) -> Options {
-    let mut options = Options::default();
-    options.expect = NonZeroU32::new(effects);
-    options.settle = Some(Duration::ZERO);
-    options
+    Options { expect: NonZeroU32::new(effects), settle: Some(Duration::ZERO), ..Options::default() }
 }
 
 fn cause(summary: &RunSummary) -> String {
@@ -71,8 +68,7 @@ fn a_redirect_to_the_kept_host_stays_in_the_lab() {
         "POST /orders" => respond(stream, 307, &format!("location: http://{}/new\r\n", request.headers["host"]), ""),
         _ => respond(stream, 201, "", "{}"),
     });
-    let mut options = Options::default();
-    options.keep_host = true;
+    let options = Options { keep_host: true, ..Options::default() };
     let lab = open_proxy(&server.url(), None, setup("none"), options);
     assert_eq!((order(&lab, None).expect("a response").status, lab.engine.error()), (201, None));
 }

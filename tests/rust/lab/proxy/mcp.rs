@@ -107,8 +107,7 @@ fn the_fix_for_a_duplicate_tool_call_names_the_guard() {
 #[test]
 fn a_key_in_meta_is_shown_although_the_task_name_is_secret() {
     let server = polling_server();
-    let mut options = Options::default();
-    options.key = Some("Authorization".to_owned());
+    let options = Options { key: Some("Authorization".to_owned()), ..Options::default() };
     let lab = open_proxy(&server.url(), None, setup("none"), options);
     let params = json!({ "name": "create_order", "_meta": { "idempotency_key": "order-7" } });
     let message = json!({ "jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params });

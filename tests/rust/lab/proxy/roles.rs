@@ -96,8 +96,7 @@ fn a_defective_retry_is_no_untested_task_but_the_next_order_is() {
 
 #[test]
 fn a_request_that_may_write_later_is_untested_and_not_also_uncounted() {
-    let mut options = Options::default();
-    options.strict = true;
+    let options = Options { strict: true, ..Options::default() };
     let service = Counted::open("none", options, |_, _| (200, json!({})));
     // Unlike a named fault, an armed one does not move on to the next kind of request.
     service.lab.engine.arm(&setup("lost-ack").scenario.fault);

@@ -15,9 +15,7 @@ const FRESH: &str = "idempotency-key: k\r\nauthorization: Bearer fresh\r\n";
 const ADVISES_MATCH: &str = "Select the write with --match. The client's routes include `POST /charges`, `POST /logs`.";
 
 fn expecting(effects: u32) -> Options {
-    let mut options = Options::default();
-    options.expect = NonZeroU32::new(effects);
-    options
+    Options { expect: NonZeroU32::new(effects), ..Options::default() }
 }
 
 /// Deduplicates charges by key, and answers any other request with `log_status`.

@@ -54,8 +54,7 @@ fn only_a_trusted_current_certificate_for_the_host_is_accepted() {
         ("expired", &expired, &expired, 502),
     ] {
         std::fs::write(&file, format!("\u{feff}{}", certificate_pem(trusted.der()))).expect("a file");
-        let mut options = Options::default();
-        options.ca_cert = Some(file.clone());
+        let options = Options { ca_cert: Some(file.clone()), ..Options::default() };
         let server = serve_tls(presented, &key);
         let lab = open_proxy(&format!("https://{}", server.address), None, setup("none"), options);
         let response = order(&lab, None).expect("a response");

@@ -86,8 +86,7 @@ fn callers_are_told_apart_by_stable_credentials() {
 #[test]
 fn a_retry_with_another_token_needs_the_key_option() {
     for (key, verdict) in [(None, None), (Some("Idempotency-Key"), PASS)] {
-        let mut options = Options::default();
-        options.key = key.map(str::to_owned);
+        let options = Options { key: key.map(str::to_owned), ..Options::default() };
         let (_, lab) = counted_shop("lost-ack", options);
         post(&lab, "idempotency-key: k\r\nauthorization: old\r\n", ORDER);
         post(&lab, "idempotency-key: k\r\nauthorization: new\r\n", ORDER);
@@ -113,8 +112,7 @@ fn an_accepted_request_is_unknown_until_its_effect_is_counted() {
             let is_done = request.is_get() && counts.lock().expect("no panic").next() >= Some(3);
             respond(stream, if request.is_get() { 200 } else { 202 }, "", u8::from(is_done).to_string());
         });
-        let mut options = Options::default();
-        options.settle = Some(Duration::from_secs(settle_s));
+        let options = Options { settle: Some(Duration::from_secs(settle_s)), ..Options::default() };
         let lab = open_proxy(&server.url(), Count::new("GET /count", "").ok(), setup("none"), options);
         post(&lab, "", ORDER);
         let summary = finish(&lab);
@@ -150,8 +148,7 @@ fn a_false_failure_always_fails_and_an_untested_task_only_if_strict() {
         ("none", "ab", Report::Completed, 0, false),
     ] {
         for strict in [false, true] {
-            let mut options = Options::default();
-            options.strict = strict;
+            let options = Options { strict, ..Options::default() };
             let (_, lab) = counted_shop(fault, options);
             for order in orders.chars() {
                 post(&lab, &format!("idempotency-key: {order}\r\n"), &format!("order={order}"));
@@ -177,8 +174,7 @@ fn imitated_failures_are_labelled() {
 
 #[test]
 fn an_interrupt_leaves_a_delayed_request_undelivered_and_the_verdict_unknown() {
-    let mut options = Options::default();
-    options.real_time = true;
+    let options = Options { real_time: true, ..Options::default() };
     let (shop, lab) = counted_shop("redelivery", options);
     post(&lab, "", ORDER);
     thread::scope(|scope| {

@@ -36,8 +36,7 @@ fn verdict(lab: &Lab) -> Option<Verdict> {
 }
 
 fn open_resetting(fault: &str, key: Option<&str>) -> Lab {
-    let mut options = Options::default();
-    options.key = key.map(str::to_owned);
+    let options = Options { key: key.map(str::to_owned), ..Options::default() };
     Lab::open((Ipv4Addr::LOCALHOST, 0).into(), Setup { lost: LossMode::Reset, ..setup(fault) }, None, options).unwrap()
 }
 

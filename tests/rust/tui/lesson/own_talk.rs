@@ -195,9 +195,9 @@ fn a_shortened_name_never_turns_its_joiner_into_an_escape() {
         let task =
             serde_json::from_value(json!({ "id": name, "tool": "create_charge", "args": args })).expect("a task");
 
-        let talk = full_text(&task);
+        let text = full_text(&task);
 
-        assert_eq!(talk.lines().find(|line| line.contains("u{200c}")), None);
+        assert_eq!(text.lines().find(|line| line.contains("u{200c}")), None);
     }
 }
 

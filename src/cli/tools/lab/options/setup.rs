@@ -81,8 +81,7 @@ impl LabOptions {
     }
 
     pub(in crate::cli::tools::lab) fn engine_options(&self) -> Result<Options, String> {
-        let mut options = Options::default();
-        options.expect = self.expect;
+        let mut options = Options { expect: self.expect, ..Options::default() };
         options.key.clone_from(&self.key);
         options.count_command.clone_from(&self.count_command);
         options.pointer = self.pointer.clone().unwrap_or_default();

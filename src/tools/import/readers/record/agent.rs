@@ -150,7 +150,7 @@ impl Reader<'_> {
                 self.task.lookups.push(Lookup { at, operation: "lookup".into(), is_by_key: false, found });
             }
             Payload::LookupResult { to, .. } | Payload::LookupFailed { to } if is_lost => {
-                self.end_lookup(to, Found::Lost)
+                self.end_lookup(to, Found::Lost);
             }
             _ => {}
         }

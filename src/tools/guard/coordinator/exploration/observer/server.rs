@@ -128,7 +128,7 @@ impl Observer {
             ResponseKind::Success => self.possibly_fixed_failures.extend(write.failures_it_may_fix),
             // The guard may warn about this write, but needs no person.
             ResponseKind::ReadsLikeTimeout | ResponseKind::HiddenCause => {
-                self.writes_that_read_like_timeout.insert(index)
+                self.writes_that_read_like_timeout.insert(index);
             }
             ResponseKind::VagueError => {
                 self.writes_that_read_like_timeout.insert(index);
