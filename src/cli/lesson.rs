@@ -67,8 +67,8 @@ fn full_lesson_text(scenario_file: Option<&Path>) -> Result<String, String> {
         .patched(&rewording.first_call)
         .map_err(|problem| format!("{name}: model-rewords.first: {problem}"))?;
 
-    let AdaptedLesson { text, unused_arguments } = full_text_with_rewording(&task, &rewording.retry);
-    for path in rewording.ignored_paths(&unused_arguments) {
+    let AdaptedLesson { text, reworded_argument } = full_text_with_rewording(&task, &rewording.rewording_of(&task));
+    for path in rewording.ignored_paths(reworded_argument.as_deref()) {
         let problem = "the lesson rewords one text of the task, and does not use this change";
         warn(&format!("{name}: {}: {problem}", Text::new(&path)));
     }

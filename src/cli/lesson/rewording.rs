@@ -6,7 +6,9 @@
 //!
 //! The file may be an incomplete scenario, so only these two fields are read.
 
+use retryscope_core::model::Task;
 use retryscope_core::model::json::{Document, Errors};
+use retryscope_core::model::wording::drift_changes_operation;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
@@ -55,11 +57,20 @@ impl Rewording {
         Ok(Self { first_call: first, retry, retry_path: path + ".retry", overridden_paths })
     }
 
-    /// The paths of the fields that have no effect on the lesson: the retry's `unused_arguments`, and any overridden
-    /// drift. The lesson rewords only one text, so a change to any other argument is unused.
-    /// For example, an unused `memo` gives `strategy.drift.args.memo`.
-    pub(super) fn ignored_paths(&self, unused_arguments: &[String]) -> Vec<String> {
-        let unused_paths = unused_arguments.iter().map(|name| format!("{}.{name}", self.retry_path));
+    /// The retry's arguments that may reword `task`. A drift can also ask for another operation, as with a new recipient.
+    pub(super) fn rewording_of(&self, task: &Task) -> Map<String, Value> {
+        let mut retry = self.retry.clone();
+        if self.retry_path == DRIFT_PATH {
+            retry.retain(|name, value| !drift_changes_operation(task, None, name, value));
+        }
+        retry
+    }
+
+    /// The paths of the fields that have no effect on the lesson: every argument of the retry but the `reworded` one,
+    /// and any overridden drift. For example, an unused `memo` gives `strategy.drift.args.memo`.
+    pub(super) fn ignored_paths(&self, reworded: Option<&str>) -> Vec<String> {
+        let unused_arguments = self.retry.keys().filter(|name| Some(name.as_str()) != reworded);
+        let unused_paths = unused_arguments.map(|name| format!("{}.{name}", self.retry_path));
         unused_paths.chain(self.overridden_paths.iter().cloned()).collect()
     }
 }

@@ -26,7 +26,7 @@ const EXAMPLES: &str = r#"Examples:
   retryscope probe http://localhost/orders -d "@a.json" --count "GET /orders"
   retryscope probe --tool pay -d "@a.json" --count-tool total -- node server.js
 
-Pass a count, unless your service marks its replays with Idempotent-Replayed. The probe makes real writes and does not undo them. In PowerShell, "@FILE" needs its quotes.
+Pass a count, or some checks may end as unknown. The probe makes real writes and does not undo them. In PowerShell, "@FILE" needs its quotes.
 
 Exit status: 0 passed; 1 a check failed or is unknown; 2 bad input, or the first request failed."#;
 

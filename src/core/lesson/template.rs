@@ -44,20 +44,19 @@ pub fn full_text(task: &Task) -> String {
 pub struct AdaptedLesson {
     /// The lesson file.
     pub text: String,
-    /// The names of the changed arguments that the lesson does not use.
-    pub unused_arguments: Vec<String>,
+    /// The name of the author's changed argument that the lesson uses, if it uses one.
+    pub reworded_argument: Option<String>,
 }
 
 /// Like [`full_text`], with the author's own rewording. `drift` has the arguments that the model changes in its retry,
 /// such as `{"description": "Invoice for March"}`. The lesson uses at most one of them, and only a string.
 pub fn full_text_with_rewording(task: &Task, drift: &Map<String, Value>) -> AdaptedLesson {
     let authors_rewording = Wordings::of_longest_changed_text(task, drift);
-    let used_name = authors_rewording.as_ref().map(|rewording| &rewording.name);
-    let unused_arguments = drift.keys().filter(|name| Some(*name) != used_name).cloned().collect();
+    let reworded_argument = authors_rewording.as_ref().map(|rewording| rewording.name.clone());
 
     let subject = TalkSubject::new(task, authors_rewording);
     let text = fill(&conditions::pages_about(TEMPLATE, &subject), &placeholders(&subject), indented_json);
-    AdaptedLesson { text: text.expect("every placeholder of the built-in lesson has a value"), unused_arguments }
+    AdaptedLesson { text: text.expect("every placeholder of the built-in lesson has a value"), reworded_argument }
 }
 
 /// A built-in file, with `task` in its placeholders.

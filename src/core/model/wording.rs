@@ -12,7 +12,8 @@ mod free_text;
 pub mod names;
 mod rephrase;
 
-pub(crate) use changes::{drift_changes_operation, is_drift_rewording, model_changes_operation};
+pub use changes::drift_changes_operation;
+pub(crate) use changes::{is_drift_rewording, model_changes_operation};
 use free_text::ends_with_any;
 pub(crate) use free_text::{is_free_text, is_rewording};
 use rephrase::reworded;

@@ -109,6 +109,18 @@ fn a_rewording_that_changes_the_amount_gets_a_warning() {
     assert_contains(&output.stderr, "strategy.drift.args.amountCents");
 }
 
+#[test]
+fn a_drift_to_another_recipient_is_not_taught_as_a_rewording() {
+    let task = json!({ "id": "parcel-7", "tool": "send_sms", "args": { "to": "+15550100", "text": "On its way" } });
+    let scenario = json!({ "strategy": { "drift": { "args": { "to": "+15550199" } } }, "task": task });
+
+    let output = generate("other-recipient", &scenario);
+
+    output.assert_status(0);
+    assert_contains(&output.stderr, "strategy.drift.args.to");
+    assert!(!output.stdout.contains("+15550199"));
+}
+
 /// A scenario with two rewordings: a drift, and `model-rewords` with these words.
 fn reworded_email(words: &Value) -> Value {
     let task =

@@ -12,17 +12,12 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::free_text::is_message_or_heading;
-use super::names::{identifies_payment, is_card_token, is_volatile};
+use super::names::{identifies_payment, is_card_token, is_same_value, is_volatile};
 use crate::model::Task;
 
 /// Whether a drift that sets the argument `name` to `value` asks for another operation than `task`. `material` is the
 /// pinned key's list of material arguments, if it states one.
-pub(crate) fn drift_changes_operation(
-    task: &Task,
-    material: Option<&BTreeSet<String>>,
-    name: &str,
-    value: &Value,
-) -> bool {
+pub fn drift_changes_operation(task: &Task, material: Option<&BTreeSet<String>>, name: &str, value: &Value) -> bool {
     !is_unchanged(task, name, Some(value)) && !is_drift_rewording(task, material, name, value)
 }
 
@@ -56,12 +51,9 @@ pub(crate) fn model_changes_operation(task: &Task, name: &str, value: Option<&Va
     name == "customer" || (task.args.map().contains_key(name) && cannot_be_reworded)
 }
 
-/// Language models vary the capitalisation of a customer between attempts, so "Acme" for "acme" is no change.
 fn is_unchanged(task: &Task, name: &str, value: Option<&Value>) -> bool {
     match (task.args.map().get(name), value) {
-        (Some(Value::String(first)), Some(Value::String(retry))) if name == "customer" => {
-            first.to_lowercase() == retry.to_lowercase()
-        }
+        (Some(Value::String(first)), Some(Value::String(retry))) => is_same_value(name, first, retry),
         (first, retry) => first == retry,
     }
 }

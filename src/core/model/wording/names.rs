@@ -67,3 +67,9 @@ pub fn is_card_token(name: &str) -> bool {
 pub fn identifies_payment(name: &str) -> bool {
     PAYMENT_NAMES.contains(&normalized(name).as_str())
 }
+
+/// Whether two texts are the same value of an argument. Letter case does not matter in a customer, whose name language
+/// models write in several ways, or in a currency's code.
+pub fn is_same_value(name: &str, one: &str, other: &str) -> bool {
+    if matches!(name, "customer" | "currency") { one.to_lowercase() == other.to_lowercase() } else { one == other }
+}

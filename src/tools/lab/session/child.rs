@@ -93,8 +93,10 @@ impl Child {
     pub(crate) fn printed_report(&mut self) -> Option<Report> {
         self.output.wait_for_end(&self.output_ends);
         let last_line = self.output.last_line.lock();
-        // A reason may follow, as in `unknown: escalate`. A line such as `failed: 0` is a tally, and no report.
-        if last_line.starts_with("unknown:") { Some(Report::UnknownEscalate) } else { Report::named(&last_line) }
+        // A reason may follow, as in `unknown: escalate`. A line such as `failed: 0` or `unknown: 0` is a tally, and no
+        // report.
+        let is_unknown = last_line.strip_prefix("unknown:").is_some_and(|reason| reason.trim() != "0");
+        if is_unknown { Some(Report::UnknownEscalate) } else { Report::named(&last_line) }
     }
 
     /// The last line that the client has written so far, safe to show.

@@ -72,6 +72,8 @@ fn a_changed_retry_passes_if_the_first_payment_is_the_one_that_was_made() {
     }
     for Case { fault, second } in [
         Case { fault: "lost-request", second: FIRST.replace(":1", ":2") },
+        Case { fault: "lost-request", second: FIRST.replace("usd", "USD") },
+        Case { fault: "lost-request", second: FIRST.replace("acme", "Acme") },
         // The mock refuses this retry.
         Case { fault: "lost-ack", second: FIRST.replace("4900", "9900") },
     ] {

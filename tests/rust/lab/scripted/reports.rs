@@ -44,10 +44,10 @@ fn a_printed_failure_is_not_blamed_on_the_exit_status() {
 
 #[test]
 fn a_last_line_that_starts_with_unknown_and_a_colon_is_unknown() {
-    for line in ["unknown: escalate", "unknown:", "  unknown: timed out after 2 s"] {
+    for line in ["unknown: escalate", "unknown:", "unknown: 1", "  unknown: timed out after 2 s"] {
         Run::of(&["--fault", "lost-ack"], &printing(line)).expect(0, "Report: unknown");
     }
-    for line in ["unknown option --pay", "status unknown: escalate"] {
+    for line in ["unknown option --pay", "status unknown: escalate", "unknown: 0"] {
         Run::of(&["--fault", "lost-ack"], &printing(line)).expect(1, FROM_EXIT_STATUS);
     }
 }

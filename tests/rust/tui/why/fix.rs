@@ -274,7 +274,6 @@ fn why_and_check_give_the_same_steps_in_the_same_order() {
     let path = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("why-and-check.json");
     for run in generated::wrong_runs().take(effort::count(300)) {
         let mut file = json!(run.spec());
-        // By default, `check` only warns about a false "failed".
         file["expect"] = json!({ "outcome": "right" });
         std::fs::write(&path, file.to_string()).expect("a file");
         let output = support::program().args(["check", "--details"]).arg(&path).output().expect("a program");

@@ -8,7 +8,7 @@
 use std::collections::{BTreeSet, HashSet};
 
 use retryscope_core::model::json::unquoted_text;
-use retryscope_core::model::wording::names::identifies_payment;
+use retryscope_core::model::wording::names::{identifies_payment, is_same_value};
 use retryscope_core::sim::live::LiveSimulator;
 
 use super::RecentAttempts;
@@ -56,9 +56,10 @@ impl ChangedRetry {
     fn changed_payment_argument(self, simulator: &LiveSimulator) -> Option<ChangedArgument> {
         let [first, retry] = [self.first_call, self.retry_call].map(|index| simulator.call_args(index + 1).map());
         let names: BTreeSet<&String> = first.keys().chain(retry.keys()).collect();
-        let name = names.into_iter().find(|name| identifies_payment(name) && first.get(*name) != retry.get(*name))?;
-
-        let [first, retry] = [first, retry].map(|args| args.get(name).map_or_else(|| "none".to_owned(), unquoted_text));
-        Some(ChangedArgument { name: name.clone(), first, retry })
+        names.into_iter().filter(|name| identifies_payment(name)).find_map(|name| {
+            let [first, retry] =
+                [first, retry].map(|args| args.get(name).map_or_else(|| "none".to_owned(), unquoted_text));
+            (!is_same_value(name, &first, &retry)).then(|| ChangedArgument { name: name.clone(), first, retry })
+        })
     }
 }
