@@ -42,7 +42,7 @@ pub enum Kind {
     Lesson,
     #[strum(serialize = "a challenge")]
     Challenge,
-    /// Another program's trace or log, for [`import`](crate::import). A saved [`Trace`] is a `Record` instead.
+    /// Another program's trace or log, for [`import`](retryscope_tools::import). A saved [`Trace`] is a `Record` instead.
     #[strum(serialize = "a trace")]
     Trace,
     /// The output of `run --format json`. It cannot be opened, but the scenario in it can.
