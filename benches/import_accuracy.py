@@ -29,7 +29,7 @@ from typing import Any
 
 Json = dict[str, Any]
 
-LABELS = Path(__file__).with_operation_id("import_labels.json")
+LABELS = Path(__file__).with_name("import_labels.json")
 # Some logs are an empty array. The figures were measured on a copy of the repository that lacks the two largest.
 LOG_BYTES = range(3, 4 << 20)
 SPLICES_PER_LOG = 3

@@ -33,7 +33,7 @@ from reader_servers import HOST, Case, start_services
 
 Json = dict[str, Any]
 
-CLIENTS: dict[str, Json] = tomllib.loads(Path(__file__).with_operation_id("reader_clients.toml").read_text())
+CLIENTS: dict[str, Json] = tomllib.loads(Path(__file__).with_name("reader_clients.toml").read_text())
 # Each driver prints a line for each case: whether it failed, and its messages.
 PYTHON_DRIVER = """
 import json, os, sys
