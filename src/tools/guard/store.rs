@@ -120,8 +120,9 @@ pub(super) trait JournalTable {
         let is_alive = |process| self.is_process_alive(process);
         // If the guard that sent the call has died, its client may have got no result, and may send a reworded retry.
         // The flag `client_may_have_given_up` makes such a retry get a warning. A dead guard cannot set the flag, so it
-        // is set here.
-        record.client_may_have_given_up |= !is_alive(record.sending_process);
+        // is set here. The same holds for a guard in which a copy was waiting.
+        let has_lost_copy = record.waiting_copy_process.is_some_and(|process| !is_alive(process));
+        record.client_may_have_given_up |= !is_alive(record.sending_process) || has_lost_copy;
         EarlierCall {
             current_state: record.state_at(now, is_alive),
             is_awaited_by_client: record.is_awaited_by_client(now, is_alive),

@@ -119,6 +119,8 @@ pub(super) struct Observer {
     followed_writes: WriteSet,
     /// The writes that have ended in an ambiguous error, or whose guard has crashed while they ran.
     unknown_writes: WriteSet,
+    /// The server has responded with a success.
+    succeeded_writes: WriteSet,
     /// The failed writes that may be repeated without a warning, like "write file" once "create folder" has succeeded.
     possibly_fixed_failures: WriteSet,
 
@@ -143,6 +145,7 @@ impl Observer {
             copied_writes: WriteSet::NONE,
             followed_writes: WriteSet::NONE,
             unknown_writes: WriteSet::NONE,
+            succeeded_writes: WriteSet::NONE,
             running_writes: WriteSet::NONE,
             outdated_writes: WriteSet::NONE,
             possibly_fixed_failures: WriteSet::NONE,

@@ -10,7 +10,7 @@
 //! - There has been [trouble](super::no_trouble). So the guard is now allowed to delay requests, and to ask a person
 //!   for help.
 
-use super::{ClientKnowledge, Observer, Request, RequestStatus, WriteSet};
+use super::{ClientKnowledge, Observer, Request, RequestStatus, Write, WriteSet};
 use crate::guard::record::Timestamp;
 
 impl Observer {
@@ -77,7 +77,12 @@ impl Observer {
     /// A crash ends all the requests to this guard. If a request is `JustAnswered`, the client keeps the reply.
     pub(in super::super) fn crash(&mut self, guard: usize) {
         self.has_had_trouble = true;
-        let is_lost = |write: usize| self.writes[write].guard == guard && !self.stopped_by_person.contains(write);
+        // A call is not unknown if the late response to its first write was a success.
+        let has_succeeded = |call| self.writes_of_call(call).any(|write| self.succeeded_writes.contains(write));
+        let is_lost = |write: usize| {
+            let Write { guard: sender, call, .. } = self.writes[write];
+            sender == guard && !self.stopped_by_person.contains(write) && !has_succeeded(call)
+        };
         self.unknown_writes.extend(self.running_writes.filter(is_lost));
 
         for index in 0..self.requests.len() {

@@ -125,7 +125,10 @@ impl Observer {
         let is_only_request = write.requests_received == 1;
         write.is_rejected = response == ResponseKind::Rejection && is_only_request;
         match response {
-            ResponseKind::Success => self.possibly_fixed_failures.extend(write.failures_it_may_fix),
+            ResponseKind::Success => {
+                self.possibly_fixed_failures.extend(write.failures_it_may_fix);
+                self.succeeded_writes.insert(index);
+            }
             // The guard may warn about this write, but needs no person.
             ResponseKind::ReadsLikeTimeout | ResponseKind::HiddenCause => {
                 self.writes_that_read_like_timeout.insert(index);
