@@ -21,7 +21,7 @@ fn false_passes_of_0_1_2() -> Vec<(&'static str, Value, &'static str)> {
         (
             EXPLORE,
             json!({ "strategy": { "key": "pinned" }, "fault": "none", "contract": { "recorded": "after" } }),
-            "a run with a service crash",
+            "the service crashes at the commit",
         ),
         (
             "check",

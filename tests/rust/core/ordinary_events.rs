@@ -141,7 +141,7 @@ fn the_ci_commands_pass_the_recommended_policy_and_fail_the_faulty_one() {
         (json!("qonto"), "delays over 1 minute 15 seconds"),
         (json!({ "retention": "70s" }), "delays over 30 seconds"),
         (json!({ "inProgress": "both-run" }), "copied requests"),
-        (json!({ "recorded": "after" }), "late and copied requests"),
+        (json!({ "recorded": "after" }), "copied requests"),
     ];
     for (contract, left_out) in effort::sampled(cases, 6) {
         let faulty = policy(&json!({ "key": "per-attempt" }), &contract);

@@ -51,7 +51,11 @@ impl Weakness {
             Self::IgnoredKeys => {
                 run.messages().any(|message| matches!(message.payload, Payload::Request { key: Some(_), .. }))
             }
-            Self::KeyApartFromEffect => run.events().iter().any(|event| run.split_by(event).is_some()),
+            // Without a transaction, a crash leaves its effect even if the request has no key.
+            Self::KeyApartFromEffect => run
+                .events()
+                .iter()
+                .any(|event| matches!(event.what, EventKind::ServiceCrashed { .. }) || run.split_by(event).is_some()),
             Self::SharedHash => has_key_of_two_operations(run),
             Self::SdkResends => run.events().iter().any(|event| matches!(event.what, EventKind::Resending { .. })),
             Self::StaleLookups
@@ -112,7 +116,9 @@ impl Weakness {
 }
 
 fn describe_split(run: &Trace) -> String {
-    let interruption = match run.only_interruption() {
+    let has_split = run.events().iter().any(|event| run.split_by(event).is_some());
+    let only_interruption = if has_split { run.only_interruption() } else { Some(Interruption::Crash) };
+    let interruption = match only_interruption {
         Some(Interruption::Crash) => "a crash of the service",
         Some(Interruption::Error) => "a server error",
         None => "a crash or an error of the service",

@@ -3,7 +3,7 @@
 //! A failure that the client can prevent comes first. For example, suppose that the network delivers a request twice to
 //! a service that takes no keys. Every client would charge twice, so that run says nothing about the user's client.
 
-use crate::model::fault::{MessageDelivery, RequestDelivery, ServiceOutcome};
+use crate::model::fault::{CallFault, MessageDelivery, RequestDelivery, ServiceOutcome};
 use crate::model::{Contract, FaultPlan, Scenario, SimDuration};
 use crate::trace::OutcomeKind;
 
@@ -39,6 +39,7 @@ impl FailureRank {
 /// |---|---|
 /// | The client times out during the work. | Can work on two requests with one key at the same time |
 /// | The service crashes. | (any service) |
+/// | The service fails with an error. | Then has the effect without its key, or the key without its effect |
 /// | A request is delivered twice. | Stores no keys, has forgotten the key, or can work on both at the same time |
 /// | A request or its copy is late by more than the margin. | Keeps keys long enough for a resend, but not forever |
 pub(crate) fn needs_service_change(settings: &Scenario, plan: &FaultPlan) -> bool {
@@ -47,8 +48,14 @@ pub(crate) fn needs_service_change(settings: &Scenario, plan: &FaultPlan) -> boo
     if retries_during_work && runs_repeats_concurrently(contract) {
         return true;
     }
-    // Only the service can keep an effect and its key together through its own crash.
-    if plan.calls.iter().any(|fault| fault.service == ServiceOutcome::Crash) {
+    // Only the service can keep an effect and its key together through its own crash or error.
+    let separates_key_from_effect = |fault: &CallFault| match fault.service {
+        ServiceOutcome::Crash => true,
+        ServiceOutcome::ErrorAfter => contract.loses_key_on_error(),
+        ServiceOutcome::ErrorBefore => contract.keeps_key_on_error(),
+        _ => false,
+    };
+    if plan.calls.iter().any(separates_key_from_effect) {
         return true;
     }
 

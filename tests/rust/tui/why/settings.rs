@@ -83,7 +83,8 @@ fn blame(run: Trace) -> String {
 struct Setting {
     parent: &'static str,
     name: &'static str,
-    in_why: &'static str,
+    /// Why must have one of these.
+    in_why: &'static [&'static str],
     in_check: &'static str,
 }
 
@@ -97,13 +98,18 @@ impl Setting {
 }
 
 const SETTINGS: [Setting; 7] = [
-    Setting { parent: "/contract/reads", name: "lag", in_why: "stale data", in_check: "lag 10 min" },
-    Setting { parent: "/contract", name: "repeat", in_why: "conflict", in_check: "conflict" },
-    Setting { parent: "/contract", name: "stores", in_why: "stored error", in_check: "stores errors" },
-    Setting { parent: "/contract", name: "retention", in_why: "expired after 20 s", in_check: "20 s" },
-    Setting { parent: "/contract", name: "recorded", in_why: "crashed after", in_check: "leaves the effect" },
-    Setting { parent: "/contract", name: "inProgress", in_why: "checked the key before", in_check: "overlap" },
-    Setting { parent: "/contract", name: "lock", in_why: "lock on the key", in_check: "lock of 3 seconds" },
+    Setting { parent: "/contract/reads", name: "lag", in_why: &["stale data"], in_check: "lag 10 min" },
+    Setting { parent: "/contract", name: "repeat", in_why: &["conflict"], in_check: "conflict" },
+    Setting { parent: "/contract", name: "stores", in_why: &["stored error"], in_check: "stores errors" },
+    Setting { parent: "/contract", name: "retention", in_why: &["expired after 20 s"], in_check: "20 s" },
+    Setting {
+        parent: "/contract",
+        name: "recorded",
+        in_why: &["crashed after", "failed before it recorded"],
+        in_check: "leaves the effect",
+    },
+    Setting { parent: "/contract", name: "inProgress", in_why: &["checked the key before"], in_check: "overlap" },
+    Setting { parent: "/contract", name: "lock", in_why: &["lock on the key"], in_check: "lock of 3 seconds" },
 ];
 
 #[test]
@@ -124,7 +130,7 @@ fn why_and_check_name_each_setting_without_which_the_run_is_right() {
         }
         for setting in decisive {
             tested.insert(setting.name);
-            if !causes.contains(setting.in_why) || !blame.contains(setting.in_check) {
+            if !setting.in_why.iter().any(|words| causes.contains(words)) || !blame.contains(setting.in_check) {
                 omissions.push(format!("{}: {file}\n{causes}\n{blame}", setting.name));
             }
         }
