@@ -55,9 +55,11 @@ impl Changes {
             return sentence;
         }
 
-        let earlier: Vec<FixStep> = self.steps.iter().copied().take_while(|other| *other != step).collect();
-        let before = with_fix(&self.run, &earlier);
-        match agents::changed(&before, &with_fix(&before, &[step])) {
+        // `with_fix` may reorder the steps, so apply them to the original run both times.
+        let mut steps: Vec<FixStep> = self.steps.iter().copied().take_while(|other| *other != step).collect();
+        let before = with_fix(&self.run, &steps);
+        steps.push(step);
+        match agents::changed(&before, &with_fix(&self.run, &steps)) {
             Some(agents) => agents::address(&agents, &sentence),
             None => sentence,
         }
