@@ -48,6 +48,7 @@ def test_a_stalled_database(start_worker, cluster, kind, stall):
 CANCELLED_CALLS = """
 import asyncio, json, os, sys, threading
 import once
+import psycopg  # Otherwise the calls could be cancelled during its import, before they connect.
 
 # A call that waited for the database would now outlast the test.
 once.DATABASE_TIMEOUT_SECONDS = 3600
@@ -74,7 +75,10 @@ def test_cancelled_calls_do_not_use_up_the_threads(exercise, cluster):
     exercise.file("solution/calls").write_text(CANCELLED_CALLS)
     with cluster.frozen():
         result = exercise.run("solution/calls", cluster.url, PYTHONPATH=os.environ["PSYCOPG"])
-    assert (json.loads(result.stdout), result.stderr) == ([True, 11], "")
+    are_all_cancelled, threads = json.loads(result.stdout)
+    assert (are_all_cancelled, result.stderr) == (True, "")
+    # A thread that has not connected yet ends with the cancellation, so there may be fewer than the ten of `once`.
+    assert threads <= 11
 
 
 HELD_CONNECTIONS = """

@@ -275,10 +275,10 @@ def check_no_effect_is_hidden(search, world):
 
 
 class RuleTests(unittest.TestCase):
-    def explore(self, check, services=SERVICES, **options):
+    def explore(self, check, services=SERVICES, worlds_min=1000, **options):
         for service in services:
             search = Search(**service, **options)
-            self.assertGreater(search.run(check), 1000)
+            self.assertGreater(search.run(check), worlds_min)
             states = {record.state for record in search.records[1:]}
             self.assertEqual(states, {"ready", "sending", "unknown", "completed", "failed"})
 
@@ -294,7 +294,8 @@ class RuleTests(unittest.TestCase):
         self.explore(check_at_most_one_effect, SERVICES[:2], keys_expire=True, omits_lifetime=True)
 
     def test_without_a_version_no_decision_makes_a_duplicate(self):
-        self.explore(check_at_most_one_effect, SERVICES[:2], passes_version=False)
+        # Every "failed" is refused, so this search is small.
+        self.explore(check_at_most_one_effect, SERVICES[:2], worlds_min=400, passes_version=False)
 
     def test_with_an_earlier_releases_failed_no_new_key_is_sent_while_an_attempt_is_in_flight(self):
         # `Search.start` checks this in every search.

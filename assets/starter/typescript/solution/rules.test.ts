@@ -286,10 +286,10 @@ function addRequest(world: World, request: Request): World {
   return { ...world, requests: [...world.requests, request].sort((a, b) => a.sent - b.sent) };
 }
 
-function explore(check: Check, options: Partial<Options>, services = SERVICES): void {
+function explore(check: Check, options: Partial<Options>, services = SERVICES, worldsMin = 1000): void {
   for (const service of services) {
     const search = new Search({ ...service, ...options });
-    assert.ok(search.run(check) > 1000);
+    assert.ok(search.run(check) > worldsMin);
     const states = new Set(search.records.slice(1).map((record) => record?.state));
     assert.deepEqual(states, new Set(["ready", "sending", "unknown", "completed", "failed"]));
   }
@@ -323,7 +323,8 @@ await test("without a lifetime, no call makes a duplicate", () => {
 });
 
 await test("without a version, no decision makes a duplicate", () => {
-  explore(checkAtMostOneEffect, { omitsVersion: true }, SERVICES.slice(0, 2));
+  // Every "failed" is refused, so this search is small.
+  explore(checkAtMostOneEffect, { omitsVersion: true }, SERVICES.slice(0, 2), 400);
 });
 
 await test("with an earlier release's failed, no new key is sent while an attempt is in flight", () => {
