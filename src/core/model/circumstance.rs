@@ -155,7 +155,18 @@ impl CircumstanceKind {
 
     /// Whether a file can give it as an object, with options.
     const fn has_options(self) -> bool {
-        !matches!(self, Self::NoRetry | Self::IgnoredKeys | Self::ErrorAfterEffect | Self::Rejected | Self::NoResponses)
+        match self {
+            Self::NoRetry | Self::IgnoredKeys | Self::ErrorAfterEffect | Self::Rejected | Self::NoResponses => false,
+            Self::LongerTimeout
+            | Self::Rewording
+            | Self::KeyExpiry
+            | Self::SlowService
+            | Self::SecondWorker
+            | Self::SecondOperation
+            | Self::Restart
+            | Self::TurnRepeats
+            | Self::PersonDecides => true,
+        }
     }
 
     /// The words after "What if", in a long form and in one of at most 24 columns.

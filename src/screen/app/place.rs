@@ -42,7 +42,7 @@ pub(super) struct PageContents {
     has_moved_summary_cursor: bool,
 }
 
-/// A [`Screen`], with the state that lasts as long as its place. State that outlives a place is a field of the app.
+/// A [`Screen`], with that screen's own state. State that outlives a place is a field of the app.
 #[derive(Debug)]
 #[expect(clippy::large_enum_variant, reason = "only a few places are open at once")]
 pub(super) enum ScreenState {

@@ -647,11 +647,12 @@ fn a_claim_of_safety_names_a_reworded_retry_and_the_key_retention() {
 #[test]
 #[ignore = "slow: it judges a client"]
 fn every_command_that_recommends_a_fix_leads_to_the_starter() {
-    for args in ["advise", "advise --details", "advise --format markdown", "explore --faults 1", "key --help"] {
+    let advise = ["", " --details", " --format markdown"].map(|option| format!("advise --contract stripe-v1{option}"));
+    for args in advise.iter().map(String::as_str).chain(["explore --faults 1", "key --help"]) {
         let (text, ..) = retryscope(&args.split(' ').collect::<Vec<_>>());
         let arguments = if args.starts_with("advise") { "the saved arguments" } else { "the first arguments" };
         assert!(text.contains(arguments) && text.contains("`retryscope starter"), "{args}: {text}");
-        assert_eq!(text.contains("def once("), args.starts_with("advise --"), "{args}: {text}");
+        assert_eq!(text.contains("def once("), args.contains("v1 --"), "{args}: {text}");
         assert!(!text.contains("fault plans") && !text.contains("derived"), "{args}: {text}");
     }
     // The recipe is not promised for a run that it does not correct.

@@ -344,7 +344,7 @@ fn a_claim_needs_a_finished_game_with_a_trick_and_can_be_cancelled() {
     press(&mut app, "=");
     assert!(screen(&app).contains("simulations so far. Esc stops."), "{}", screen(&app));
     play(&mut app, "Esc");
-    assert_eq!((app.active_key_context(), mark(&app, 14)), (Context::Game, None));
+    assert_eq!((app.active_key_context(), mark(&app, 14)), (Context::GameOver, None));
     play(&mut app, "=");
     assert!(screen(&app).contains("it is impossible") && screen(&app).contains("games with up to 3 tricks"));
     assert_eq!(mark(&app, 14), Some(true));

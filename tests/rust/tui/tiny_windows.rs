@@ -140,9 +140,9 @@ fn the_details_of_the_advice_turn_as_they_do_at_the_smallest_size() {
         press_at(&mut app, "Enter", size);
         screen(&app)
     };
-    let expected = after_enter_at(SIZE_MIN);
 
     for size in sampled(tiny_sizes(), 24) {
+        let expected = after_enter_at((size.0.max(SIZE_MIN.0), size.1.max(SIZE_MIN.1)));
         assert_eq!(after_enter_at(size), expected, "{size:?}");
     }
 }

@@ -65,7 +65,8 @@ fn each_question_opens_the_run_that_its_row_announces() {
             for (expected, fault) in expected.split('/').zip(["lost-ack", "late-commit"]) {
                 let mut app = open_spec(&column.with_fault(Fault::preset(fault).expect("a fault")));
                 let was_duplicate = app.trace().ledger().len() > 1;
-                let has_stable_key = app.trace().scenario().strategy.key == KeySource::PerIntent;
+                let has_stable_key =
+                    !matches!(app.trace().spec().key_source(), KeySource::None | KeySource::PerAttempt);
                 select(&mut app, number);
                 let list = screen(&app);
                 let line = list.lines().find(|line| line.starts_with('▸')).expect("a selection");
