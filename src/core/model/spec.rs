@@ -41,6 +41,8 @@ pub struct RunSpec {
     /// `None` if the scenario has no circumstance, and so equals `settings`. That saves a copy, and lets the scenario
     /// be changed in place.
     base: Option<Arc<Scenario>>,
+    /// [`Scenario::is_bare`], which every simulation asks several times.
+    is_bare: bool,
 }
 
 impl RunSpec {
@@ -48,13 +50,13 @@ impl RunSpec {
     pub fn from_scenario(scenario: impl Into<Arc<Scenario>>) -> Self {
         let mut scenario = scenario.into();
         if scenario.circumstances.is_empty() {
-            return Self { settings: scenario, base: None };
+            return Self { is_bare: scenario.is_bare(), settings: scenario, base: None };
         }
 
         // The preset `pinned-intent-key` needs a record once the model rewords, to resend its first arguments.
         Arc::make_mut(&mut scenario).upgrade_pinned_intent_key_if_reworded();
         let (settings, _left_out) = scenario.apply_circumstances();
-        Self { settings: Arc::new(settings), base: Some(scenario) }
+        Self { settings: Arc::new(settings), base: Some(scenario), is_bare: false }
     }
 
     /// A copy with a changed base scenario, whose circumstances are applied again.
@@ -87,8 +89,8 @@ impl RunSpec {
 
     /// Whether the base scenario is [bare](Scenario::is_bare).
     #[inline]
-    pub fn is_bare_scenario(&self) -> bool {
-        self.base_scenario().is_bare()
+    pub const fn is_bare_scenario(&self) -> bool {
+        self.is_bare
     }
 
     /// Where the first agent gets its key.
@@ -148,6 +150,7 @@ impl RunSpec {
             *self = self.edited(change);
         } else {
             change(Arc::make_mut(&mut self.settings));
+            self.is_bare = self.settings.is_bare();
         }
     }
 }
