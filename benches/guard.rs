@@ -133,6 +133,8 @@ fn server() -> Command {
 fn guard(journal: &Path) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_retryscope"));
     command.args(["guard", "--journal"]).arg(journal).arg("--").arg(server().get_program()).args(server().get_args());
+    // The guard logs each of the thousands of calls that it withholds.
+    command.stderr(Stdio::null());
     command
 }
 
