@@ -145,7 +145,10 @@ def first_failure(exercise):
 
 def search_two_attempts(exercise):
     search = exercise.file(SEARCH[exercise.language])
-    search.write_text(edit(edit(search.read_text(), "ATTEMPTS = 3", "ATTEMPTS = 2"), "1000)", "100)"))
+    text = edit(search.read_text(), "ATTEMPTS = 3", "ATTEMPTS = 2")
+    # The searches now visit about a tenth as many worlds.
+    parameter = "worlds_min=" if exercise.language == "python" else "worldsMin = "
+    search.write_text(edit(edit(text, parameter + "1000", parameter + "100"), "400", "40"))
 
 
 def test_the_search_passes(exercise):
