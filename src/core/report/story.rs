@@ -199,7 +199,7 @@ fn write_outcomes(out: &mut impl Write, run: &Trace) -> fmt::Result {
 
     let effect = run.scenario().task.effect();
     let agents = run.agent_results();
-    for agent in &agents {
+    for (id, agent) in run.agents().zip(&agents) {
         let Some(kind) = agent.kind else { continue };
         if agents.len() == 1 && kind == OutcomeKind::Right {
             continue;
@@ -212,6 +212,8 @@ fn write_outcomes(out: &mut impl Write, run: &Trace) -> fmt::Result {
         };
         let meaning = if kind == OutcomeKind::QuietDuplicate {
             format!("The agent reports success, so the extra {} goes unnoticed.", effect.noun)
+        } else if kind == OutcomeKind::FalseSuccess && run.tally().verdict_of(run.task_id_of(id)) != Verdict::Missing {
+            format!("The agent reports success, but the {} is not the one that was intended.", effect.noun)
         } else {
             effect.substitute_nouns(kind.meaning())
         };

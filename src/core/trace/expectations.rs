@@ -5,7 +5,6 @@
 
 use super::judgement::{AgentResult, TaskResult};
 use super::{OutcomeKind, Trace, Verdict};
-use crate::model::AgentId;
 use crate::model::scenario::Expect;
 use crate::model::text::{Text, truncated_name};
 
@@ -31,18 +30,14 @@ impl Trace {
         }
 
         let tasks = self.task_results();
-        let mut agents = self.agent_results();
+        let agents = self.agent_results();
         let Some(expect) = &self.scenario().expect else {
             let mut problems = self.wrong_counts_by_default();
-            problems.extend(self.false_failure(&agents));
+            problems.extend(Self::false_failure(&agents));
             problems.extend(self.unintended_only_charges());
             return problems;
         };
 
-        // As in the safety check, "completed" after an unintended charge is a false success.
-        for (agent, kind) in agents.iter_mut().zip(self.kinds_checking_arguments()) {
-            agent.kind = Some(kind);
-        }
         let mut problems = Vec::new();
         problems.extend(self.wrong_worst_outcome(expect, &agents));
         problems.extend(tasks.iter().flat_map(|task| wrong_counts(expect, task)));
@@ -60,13 +55,9 @@ impl Trace {
     }
 
     /// A clause that names the agents which report "failed" for a task with one charge.
-    fn false_failure(&self, agents: &[AgentResult<'_>]) -> Option<String> {
-        let reports_falsely = |(id, agent): &(AgentId, &AgentResult<'_>)| {
-            let verdict = self.tally().verdict_of(self.task_id_of(*id));
-            verdict == Verdict::ExactlyOnce && !meets_default_expectation(verdict, agent.kind)
-        };
-        let names: Vec<String> =
-            self.agents().zip(agents).filter(reports_falsely).map(|(_, agent)| agent.whose()).collect();
+    fn false_failure(agents: &[AgentResult<'_>]) -> Option<String> {
+        let reporters = agents.iter().filter(|agent| agent.kind == Some(OutcomeKind::FalseFailure));
+        let names: Vec<String> = reporters.map(AgentResult::whose).collect();
         if names.is_empty() {
             return None;
         }

@@ -108,6 +108,29 @@ fn check_names_the_argument_and_blames_no_other_setting() {
     assert_contains(&output, "ch_1 differs from its task in iban");
     assert_contains(&output, "Do not change a material argument in a retry.");
     assert_lacks(&output, "Cause:");
+    assert_lacks(&output, "reported failure");
+}
+
+#[test]
+fn every_output_calls_another_operation_a_false_success() {
+    for (change, outcome) in [(json!({ "iban": "FR14" }), "false-success"), (json!({ "title": "May rent" }), "right")] {
+        let file = transfer_with_drift(&change);
+        let is_right = outcome == "right";
+
+        for command in ["check --format json", "run --format json"] {
+            let (_, output) = run_on_file(command, &file);
+            // A warning may follow the JSON.
+            let run: Value = serde_json::Deserializer::from_str(&output).into_iter().next().unwrap().unwrap();
+            assert_eq!(run["verdict"], "exactly-once");
+            assert_eq!([&run["outcome"], &run["agents"][0]["outcome"]], [outcome; 2], "{command}");
+            assert_eq!(run["agents"][0]["honest"], is_right);
+        }
+        let (_, story) = run_on_file("run", &file);
+        let line =
+            "Outcome: false success. The agent reports success, but the charge is not the one that was intended.";
+        assert_eq!(story.contains(line), !is_right, "{story}");
+        assert_eq!(run_on_file("check", &file).1.contains("(WRONG: a false success)"), !is_right);
+    }
 }
 
 #[test]
