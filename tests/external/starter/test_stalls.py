@@ -48,7 +48,11 @@ def test_a_stalled_database(start_worker, cluster, kind, stall):
 CANCELLED_CALLS = """
 import asyncio, json, os, sys, threading
 import once
-import psycopg  # Otherwise the calls could be cancelled during its import, before they connect.
+import psycopg
+
+# A thread that has not begun to connect would end with the cancellation, so the test waits for all of them.
+connecting, connect = [], psycopg.connect
+psycopg.connect = lambda **options: connecting.append(options) or connect(**options)
 
 # A call that waited for the database would now outlast the test.
 once.DATABASE_TIMEOUT_SECONDS = 3600
@@ -56,7 +60,7 @@ once.DATABASE_TIMEOUT_SECONDS = 3600
 async def main():
     options = {"key_lifetime_seconds": 0, "database": sys.argv[1]}
     calls = [asyncio.create_task(once.once_async(id, {}, sys.exit, **options)) for id in range(1, 101)]
-    while sum(len(queue.jobs) + queue.threads for queue in once._Queue.by_database.values()) < len(calls):
+    while len(connecting) < once.POSTGRES_THREADS_MAX:
         await asyncio.sleep(0.01)
     for call in calls:
         call.cancel()
@@ -75,10 +79,7 @@ def test_cancelled_calls_do_not_use_up_the_threads(exercise, cluster):
     exercise.file("solution/calls").write_text(CANCELLED_CALLS)
     with cluster.frozen():
         result = exercise.run("solution/calls", cluster.url, PYTHONPATH=os.environ["PSYCOPG"])
-    are_all_cancelled, threads = json.loads(result.stdout)
-    assert (are_all_cancelled, result.stderr) == (True, "")
-    # A thread that has not connected yet ends with the cancellation, so there may be fewer than the ten of `once`.
-    assert threads <= 11
+    assert (json.loads(result.stdout), result.stderr) == ([True, 11], "")
 
 
 HELD_CONNECTIONS = """
