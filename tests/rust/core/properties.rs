@@ -353,10 +353,10 @@ fn presets_are_recognised_by_value() {
     fn check<T: Preset + std::fmt::Debug>(name: impl Fn(&T) -> String) {
         let all = T::all();
         assert_eq!(all.iter().map(name).collect::<Vec<_>>(), T::names());
-        // A file spells these two out, because their options depend on its task.
-        let by_value = all.iter().zip(T::names()).filter(|(_, name)| !["pinned-key", "hashed-key"].contains(name));
-        for (preset, name) in by_value {
-            assert_eq!(preset.known_as(), Some(name));
+        for (preset, name) in all.iter().zip(T::names()) {
+            // A file spells these two out, because their options depend on its task.
+            let is_spelled_out = ["pinned-key", "hashed-key"].contains(&name);
+            assert_eq!(preset.known_as(), (!is_spelled_out).then_some(name));
         }
     }
     check::<Strategy>(|preset| preset.name.to_string());

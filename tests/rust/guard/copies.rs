@@ -85,6 +85,22 @@ fn a_cancelled_copy_neither_stops_the_call_nor_leaves_a_doubt() {
 }
 
 #[test]
+fn a_rewording_is_warned_only_if_the_guard_of_a_waiting_copy_has_died() {
+    for has_died in [false, true] {
+        let setup = Setup::new();
+        let [mut one, mut another] = [setup.start(&[]), setup.start(&[])];
+        one.forwarded("send", &mail("hi"));
+        copy(&setup, &mut another);
+
+        if has_died {
+            another.kill();
+        }
+
+        assert_eq!(setup.start(&[]).forwards("send", &mail("hello")), !has_died);
+    }
+}
+
+#[test]
 fn a_copy_shares_if_the_first_request_is_cancelled() {
     for reason in ["Request timed out", "caller cancelled", "AbortError"] {
         for has_own_guard in [false, true] {
