@@ -112,7 +112,7 @@ fn check_names_the_argument_and_blames_no_other_setting() {
 }
 
 #[test]
-fn every_output_calls_another_operation_a_false_success() {
+fn the_reports_of_a_run_call_another_operation_a_false_success() {
     for (change, outcome) in [(json!({ "iban": "FR14" }), "false-success"), (json!({ "title": "May rent" }), "right")] {
         let file = transfer_with_drift(&change);
         let is_right = outcome == "right";
@@ -130,6 +130,21 @@ fn every_output_calls_another_operation_a_false_success() {
             "Outcome: false success. The agent reports success, but the charge is not the one that was intended.";
         assert_eq!(story.contains(line), !is_right, "{story}");
         assert_eq!(run_on_file("check", &file).1.contains("(WRONG: a false success)"), !is_right);
+        assert_contains(&run_on_file("export --format perfetto", &file).1, &format!(r#""outcome":"{outcome}""#));
+    }
+}
+
+#[test]
+fn every_format_of_the_summary_counts_the_same_false_successes() {
+    // The retry makes the only charge under `lost-request` and `late-commit`.
+    for (change, count) in [(json!({ "iban": "FR14" }), 2), (json!({ "title": "May rent" }), 0)] {
+        let summary = |format| run_on_file(&format!("summary --format {format}"), &transfer_with_drift(&change)).1;
+
+        assert_eq!(summary("json").contains(r#""false-success": 2"#), count == 2);
+        for output in ["text", "markdown"].map(summary) {
+            assert_eq!(output.matches("(false success)").count(), count, "{output}");
+            assert_eq!(output.contains("is missing, and the agent says that it completed: 2"), count == 2);
+        }
     }
 }
 
