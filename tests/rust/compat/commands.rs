@@ -17,7 +17,7 @@ struct Invocation {
 }
 
 /// Intended differences, as the release, a part of the command, and the changed fields.
-const CORRECTIONS: [(&str, &str, &[&str]); 10] = [
+const CORRECTIONS: [(&str, &str, &[&str]); 11] = [
     // The two releases spell this value differently in their output. Both spellings are still read.
     ("bb32724", "", &[r#".onExhausted: was "failed", is "fail""#]),
     // The second release judges each task separately.
@@ -44,6 +44,8 @@ const CORRECTIONS: [(&str, &str, &[&str]); 10] = [
             ".scenario.strategy.maxAttempts: was 3, is 1",
         ],
     ),
+    // The field only approximated `recipe`. Upgrading has the step.
+    ("a3f025d90", "advise", &[".scenario: removed"]),
 ];
 
 fn is_correction(release: &str, command: &str, change: &str) -> bool {
