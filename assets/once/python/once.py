@@ -48,7 +48,7 @@ from pathlib import Path
 from time import monotonic
 from typing import Any, Generic, Literal, NamedTuple, Protocol, TypedDict, TypeVar, Union, cast
 
-__version__ = "0.2.0"
+__version__ = "0.2.1"
 
 POSTGRES_TABLE = "public.once_operations"
 ATTEMPTS = 4
@@ -934,6 +934,11 @@ def _check_database(database: object) -> Database:
                 return path
             # Earlier releases made a file of that name, and its records may be all that prevents a second write.
             _logger.warning("once uses the existing file %s instead of a database in memory", path.absolute())
+        if not path.is_absolute() and not path.exists():
+            raise ValueError(
+                f"the database {path} does not exist in this folder. Pass an absolute path, because a run from another "
+                "folder would create an empty database, and repeat earlier writes"
+            )
         return path.absolute()
 
     pool: Any = database

@@ -25,7 +25,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import { debuglog, inspect, isDeepStrictEqual, types } from "node:util";
 
-export const VERSION = "0.2.0";
+export const VERSION = "0.2.1";
 
 const POSTGRES_TABLE = "public.once_operations";
 const ATTEMPTS = 4;
@@ -820,9 +820,15 @@ function checkDatabase(options: Storage<string | Pool> | undefined): string | Po
       // Earlier releases made a file of that name, and its records may be all that prevents a second write.
       process.emitWarning(`once uses the existing file ${path.resolve(database)} instead of a database in memory`);
     }
-    if (!/:\/\/|\b(host|dbname)=/.test(database)) return path.resolve(database);
-    // As a file name, it would silently give each host its own database.
-    throw new TypeError("the database must be a file, a pool, or a URL that starts with postgresql://");
+    if (/:\/\/|\b(host|dbname)=/.test(database)) {
+      // As a file name, it would silently give each host its own database.
+      throw new TypeError("the database must be a file, a pool, or a URL that starts with postgresql://");
+    }
+    if (path.isAbsolute(database) || existsSync(database)) return path.resolve(database);
+    throw new TypeError(
+      `the database ${database} does not exist in this folder. Pass an absolute path, because a run from another ` +
+        "folder would create an empty database, and repeat earlier writes",
+    );
   }
   // A Client of `pg` has `connect` too, whether or not it came from a pool.
   const isPool = typeof database.connect === "function" && !("release" in database || "escapeLiteral" in database);

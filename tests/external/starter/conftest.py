@@ -47,7 +47,8 @@ class Exercise:
         if not (directory / "node_modules").exists():
             (directory / "node_modules").symlink_to(os.environ["NODE_MODULES"])
         command = [sys.executable if word == "python3" else word for word in command]
-        environment = os.environ | {"no_proxy": "127.0.0.1"} | variables
+        # The guides and the recipes keep their database in the home folder.
+        environment = os.environ | {"no_proxy": "127.0.0.1", "HOME": str(self.folder)} | variables
         return subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True, timeout=300)
 
     def use_release(self, release):

@@ -248,7 +248,7 @@ class Connection(sqlite3.Connection):
     def execute(self, *_):
         os._exit(os.system(sys.argv[1]) != 0)
 sqlite3.connect = Connection
-once("a", {}, print, key_lifetime_seconds=0, database="new.db")
+once("a", {}, print, key_lifetime_seconds=0, database=os.path.abspath("new.db"))
 """,
     "typescript": """
 import { spawnSync } from "node:child_process";
@@ -265,7 +265,7 @@ sqlite.DatabaseSync = class extends DatabaseSync {
     process.exit(spawnSync(process.argv[2], { shell: true, stdio: "inherit" }).status);
   }
 };
-await once("a", {}, console.log, { keyLifetimeMs: 0, database: "new.db" });
+await once("a", {}, console.log, { keyLifetimeMs: 0, database: `${process.cwd()}/new.db` });
 """,
 }
 

@@ -52,7 +52,7 @@ class Bench:
             return json.load(response)
 
     def reset(self, *faults):
-        (self.folder / "once.db").unlink(missing_ok=True)
+        (self.folder / "once-recipes.db").unlink(missing_ok=True)
         self.control("retryscope/reset", {"fault": [{"call": n, **fault} for n, fault in enumerate(faults, 1)]})
 
     def counts(self):
@@ -66,7 +66,8 @@ class Bench:
     def submit(self, calls, amount_cents=4900, decision=None, resume=False):
         if not self.driver:
             pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
-            self.driver = subprocess.Popen(self.command, env=os.environ | {"RETRYSCOPE_URL": self.url}, **pipes)
+            environment = os.environ | {"RETRYSCOPE_URL": self.url, "HOME": str(self.folder)}
+            self.driver = subprocess.Popen(self.command, env=environment, **pipes)
         job = {"calls": calls, "amountCents": amount_cents, "decision": decision, "resume": resume}
         print(json.dumps(job), file=self.driver.stdin, flush=True)
 

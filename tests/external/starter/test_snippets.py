@@ -50,8 +50,7 @@ def install_as_package(exercise):
 def execute(exercise, url, *parts, folder="solution", **variables):
     path = exercise.file("solution/snippet")
     path.write_text("\n".join([APPLICATION[exercise.language], *parts]))
-    # The guides keep their database in the home folder.
-    variables = {"URL": url, "RETRYSCOPE_URL": url, "HOME": str(exercise.folder)} | variables
+    variables = {"URL": url, "RETRYSCOPE_URL": url} | variables
     return exercise.execute_with_packages([exercise.runner, path], folder, **variables)
 
 

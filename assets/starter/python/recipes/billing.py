@@ -14,7 +14,7 @@ API = urlsplit(os.environ.get("RETRYSCOPE_URL", "http://127.0.0.1:4242"))
 # A little less than the API keeps idempotency keys. Use 0 if it keeps none, or if you do not know.
 KEY_LIFETIME_SECONDS = 23 * 3600
 # In production, use a database that every worker shares, and that survives a redeploy.
-DATABASE = Path(__file__).absolute().with_name("once.db")
+DATABASE = Path.home() / "once-recipes.db"
 
 
 class Invoice(NamedTuple):

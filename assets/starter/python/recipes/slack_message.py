@@ -13,7 +13,7 @@ from once import Args, Response, once
 API = os.environ.get("RETRYSCOPE_URL", "http://127.0.0.1:4242")
 slack = WebClient("xoxb-test", base_url=f"{API}/", retry_handlers=[], timeout=5)
 # In production, use a database that every worker shares, and that survives a redeploy.
-DATABASE = Path(__file__).absolute().with_name("once.db")
+DATABASE = Path.home() / "once-recipes.db"
 
 # Only these errors prove that nothing was posted. Slack says that `internal_error` and `fatal_error` may follow a
 # partial success, so every error that is not listed becomes a 500, which leaves the outcome unknown.

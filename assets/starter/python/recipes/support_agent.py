@@ -21,7 +21,7 @@ from once import Args, Operation, Response, once
 LAB = os.environ.get("RETRYSCOPE_URL", "http://127.0.0.1:4242")
 TIMEOUT_SECONDS = 5
 # In production, use a database that every worker shares, and that survives a redeploy.
-DATABASE = Path(__file__).absolute().with_name("once.db")
+DATABASE = Path.home() / "once-recipes.db"
 
 
 class SingleRequestClient(HTTPClient):

@@ -159,7 +159,16 @@ class FileTests(unittest.TestCase):
             with self.assertRaisesRegex(TypeError, "requires `database`") as caught:
                 function(**options)
             self.assertIn(str(earlier_default), str(caught.exception))
+        for function, database in itertools.product(functions, ["missing.db", Path("data", "missing.db")]):
+            self.assertRaisesRegex(ValueError, "Pass an absolute path", function, database=database)
         send.assert_not_called()
+
+    def test_a_relative_path_opens_an_existing_file(self):
+        send = mock.Mock(return_value=Response(201))
+        once("a", ACME, send, database=self.path, **WITH_KEYS)
+        self.addCleanup(os.chdir, os.getcwd())
+        os.chdir(self.path.parent)
+        self.assertTrue(once("a", ACME, send, database=self.path.name, **WITH_KEYS).replayed)
 
     def test_a_call_without_a_lifetime_creates_no_file(self):
         self.assertRaisesRegex(TypeError, "Pass 0", self.charge)

@@ -1,5 +1,6 @@
 // A stand-in for your application: its invoices, its payment API, and its way to ask for a person.
 
+import { homedir } from "node:os";
 import { join } from "node:path";
 import type { Operation, Reply } from "./once.ts";
 
@@ -7,7 +8,7 @@ const API = process.env.RETRYSCOPE_URL ?? "http://127.0.0.1:4242";
 // A little less than the API keeps idempotency keys. Use 0 if it keeps none, or if you do not know.
 export const KEY_LIFETIME_MS = 23 * 3_600_000;
 // In production, use a database that every worker shares, and that survives a redeploy.
-export const DATABASE = join(import.meta.dirname, "once.db");
+export const DATABASE = join(homedir(), "once-recipes.db");
 
 export const INVOICES = new Map([
   ["1042", { id: "1042", customer: "acme", amountCents: 4900 }],

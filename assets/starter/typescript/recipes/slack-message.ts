@@ -1,5 +1,6 @@
 // `once` with an API that reports errors inside a 200 response, as Slack does. Usage: node slack-message.ts CASE_ID
 
+import { homedir } from "node:os";
 import { join } from "node:path";
 import { WebAPIHTTPError, WebAPIPlatformError, WebAPIRateLimitedError, WebClient } from "@slack/web-api";
 import { once, type Reply } from "./once.ts";
@@ -12,7 +13,7 @@ const slack = new WebClient("xoxb-test", {
   rejectRateLimitedCalls: true,
 });
 // In production, use a database that every worker shares, and that survives a redeploy.
-const DATABASE = join(import.meta.dirname, "once.db");
+const DATABASE = join(homedir(), "once-recipes.db");
 
 // Only these errors prove that nothing was posted. Slack says that `internal_error` and `fatal_error` may follow a
 // partial success, so every error that is not listed becomes a 500, which leaves the outcome unknown.

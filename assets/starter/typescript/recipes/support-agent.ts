@@ -2,6 +2,7 @@
 //
 // Usage: node support-agent.ts [email] [ticket]
 
+import { homedir } from "node:os";
 import { join } from "node:path";
 import { Octokit, RequestError } from "octokit";
 import { Resend } from "resend";
@@ -11,7 +12,7 @@ import { once, type Reply, type Result } from "./once.ts";
 const LAB = process.env.RETRYSCOPE_URL ?? "http://127.0.0.1:4242";
 const TIMEOUT_MS = 5000;
 // In production, use a database that every worker shares, and that survives a redeploy.
-const DATABASE = join(import.meta.dirname, "once.db");
+const DATABASE = join(homedir(), "once-recipes.db");
 
 // Resend's SDK does not retry.
 const resend = new Resend("re_test", { baseUrl: LAB });

@@ -632,6 +632,14 @@ await test("every function requires a database, and names the earlier default", 
   }
 });
 
+await test("every function refuses a relative path whose file does not exist", async () => {
+  const options = { database: "missing.db" };
+  await assert.rejects(once("a", ACME, () => assert.fail(), options), /Pass an absolute path/);
+  assert.throws(() => resolve("a", "failed", "", options), /Pass an absolute path/);
+  assert.throws(() => get("a", options), /Pass an absolute path/);
+  assert.throws(() => unresolved(options), /Pass an absolute path/);
+});
+
 /** Makes `database` a file that does not exist yet, and returns its folder and its path. */
 function useNewFile(context: TestContext): { folder: string; file: string } {
   const folder = mkdtempSync(join(tmpdir(), "once-"));
