@@ -291,8 +291,29 @@ function openSection(section, { isAnimated = false } = {}) {
   }
 }
 
-/** The list of the advanced chapters covers the page while it is open. */
-const closeContents = () => document.querySelector("#appendix details")?.removeAttribute("open");
+/** The list of the advanced chapters, if it is open. It then covers the page. */
+const openContents = () => document.querySelector("#appendix details[open]");
+
+const closeContents = () => openContents()?.removeAttribute("open");
+
+/** @type {(click: MouseEvent) => void} A click outside the open list only closes it, whatever is under the pointer. */
+function dismissContents(click) {
+  const contents = openContents();
+  if (!contents || click.composedPath().includes(contents)) return;
+  click.preventDefault();
+  click.stopPropagation();
+  closeContents();
+}
+
+function goBackFromAppendix() {
+  const contents = openContents();
+  if (contents) {
+    closeContents();
+    all(contents, "summary")[0].focus();
+  } else if (isAdvanced(current)) {
+    openSection(pages.findLast((page) => !isAdvanced(page)));
+  }
+}
 
 /**
  * Several summaries can share a run, so its link leads back to the one that opened it. The focus moves to that link, and
@@ -397,7 +418,7 @@ const PAGE_KEYS = {
   "}": () => turnChapter(1),
   Home: () => openSection(pages[0]),
   End: () => openSection(currentPart().at(-1)),
-  Escape: () => isAdvanced(current) && openSection(pages.findLast((page) => !isAdvanced(page))),
+  Escape: goBackFromAppendix,
 };
 
 /** @type {Keys} */
@@ -495,6 +516,7 @@ function listen() {
   }
   // A link to the open page changes no address, so nothing else would close the list.
   for (const link of all(document, "#appendix a")) link.addEventListener("click", closeContents);
+  document.addEventListener("click", dismissContents, { capture: true });
   slider.addEventListener("input", seekToSlider);
   // After a drag, the arrow keys turn the page again.
   slider.addEventListener("pointerup", () => slider.blur());

@@ -4,7 +4,8 @@
  * @typedef {object} Reply
  * @property {number} [picked] The index of the chosen option.
  * @property {boolean} [isClosed] Whether the answer was shown after the reader had chosen.
- * @property {boolean} [isSkipped] Whether the answer was shown before the reader had chosen.
+ * @property {boolean} [isSkipped] Whether the answer was shown before the reader had chosen. A reload forgets this, so
+ *   that someone who has only paged through the talk can still get a score.
  */
 
 /** @type {(answer: HTMLElement) => HTMLElement} */
@@ -94,7 +95,7 @@ class Answers {
     this.#replies.set(question, reply);
     markReply(question, reply);
     try {
-      sessionStorage.setItem(storageKey(question), JSON.stringify(reply));
+      sessionStorage.setItem(storageKey(question), JSON.stringify({ picked: reply.picked, isClosed: reply.isClosed }));
     } catch {
       // The storage is refused or full, so the reply stays only in this page.
     }

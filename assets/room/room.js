@@ -12,11 +12,15 @@
  */
 
 let rendered = "";
+/** Whether the latest vote came too late for the answer on screen. It lasts while that answer is drawn again. */
+let wasVoteLate = false;
 
 /** @param {State} state */
 function render(state) {
   lastSequence = Math.max(lastSequence, state.sequence ?? 0);
   if (pendingVote && (pendingVote.question !== state.question || pendingVote.wording !== state.wording)) setPending(null);
+  if (uncountedTap && uncountedTap.sequence < (state.sequence ?? 0)) dropOvertakenTap();
+  if (!state.result) wasVoteLate = false;
   // The buttons of a question stay, even if its picture changes under a finger.
   const content = JSON.stringify(state.question === null ? state : [state.question, state.premise, state.ask, state.options, state.quiz]);
   if (content !== rendered) {
@@ -165,6 +169,8 @@ function renderResult(result) {
     if (n === (mine ?? right)) row.append(Object.assign(document.createElement("span"), { textContent: why }));
     return row;
   }));
+  // The vote may have arrived, although its response has not.
+  wasVoteLate ||= isVoteLost && uncountedTap?.option !== (uncounted ?? mine);
   setStatus(verdictOn(result));
   setUncountedTap(null);
   isVoteLost = false;
@@ -173,8 +179,9 @@ function renderResult(result) {
 /** @type {(result: Result) => string} */
 function verdictOn({ options, right, mine, uncounted }) {
   if (mine === null && uncounted !== null) return "Only the first vote counted, and you voted only in the second round.";
-  if (mine === null) return isVoteLost ? "Your vote did not arrive in time." : "You did not vote.";
+  if (mine === null) return wasVoteLate ? "Your vote did not arrive in time." : "You did not vote.";
   const verdict = mine === right ? "Correct!" : "Not quite.";
+  if (wasVoteLate) return `${verdict} Your last vote came too late, so \u201c${options[mine]}\u201d counted.`;
   return uncounted === null ? verdict : `${verdict} Only your first vote counted, which was \u201c${options[mine]}\u201d.`;
 }
 

@@ -64,6 +64,14 @@ function setPending(vote) {
   [...byId("options").children].forEach((button, n) => button.classList.toggle("sending", n === vote?.option));
 }
 
+/** Forgets this page's tap, because the device has cast a later vote in another tab. That vote is marked instead. */
+function dropOvertakenTap() {
+  setUncountedTap(null);
+  setPending(null);
+  isVoteLost = false;
+  markedVote = undefined;
+}
+
 /** @type {(vote: Vote) => Promise<void>} */
 async function sendVote(vote) {
   setPending(vote);

@@ -1,80 +1,81 @@
-//! Output files. They are opened before the work starts, so that a bad path fails early, and removed if nothing is
-//! written.
+//! Output files. A path is checked before the work starts, so that a bad one fails early. A new file appears only with
+//! its content, so a command leaves no empty file behind, however it ends.
 
-use std::fs::{self, File, OpenOptions, remove_file};
+use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use retryscope_io::files::{new_file, problem};
+use retryscope_platform::files::inherited_output;
 
 #[derive(Debug)]
 pub(super) struct OutputFile {
     path: PathBuf,
-    file: File,
-    /// True from when we create or empty the file until it is written. So a failed command leaves no empty file behind,
-    /// and keeps an existing file that it has not touched.
-    remove_on_drop: bool,
+    target: Target,
+}
+
+#[derive(Debug)]
+enum Target {
+    /// A file that must not exist.
+    New,
+    /// A regular file that may exist. It is not kept open, because Windows could not replace it then.
+    Replaced,
+    /// A pipe, a device, or a file to which the caller has redirected an output. The text follows what is there.
+    Stream(File),
 }
 
 impl OutputFile {
-    /// Creates a file, which must not exist.
+    /// Checks that the file can be created, so it must not exist.
     pub(super) fn create(path: &Path) -> Result<Self, String> {
-        Self::create_empty(path).map_err(|error| problem(path, &error))
+        check_creation(path).map_err(|error| problem(path, &error))?;
+        Ok(Self { path: path.to_owned(), target: Target::New })
     }
 
-    /// Creates a file, or with `force` opens an existing one for replacement.
+    /// Like [`Self::create`], but `force` allows an existing file. That keeps its content until [`Self::write`].
     pub(super) fn create_or_replace(path: &Path, force: bool) -> Result<Self, String> {
-        let opened = match Self::create_empty(path) {
-            Err(error) if force && error.kind() == ErrorKind::AlreadyExists => Self::open_existing(path),
-            result => result,
+        let target = match check_creation(path) {
+            Ok(()) => Ok(if force { Target::Replaced } else { Target::New }),
+            Err(error) if error.kind() != ErrorKind::AlreadyExists => Err(error),
+            Err(_) if force => existing_target(path),
+            Err(_) => {
+                let path = super::input::shown(path);
+                return Err(format!("{path}: the file already exists; pass --force to overwrite it"));
+            }
         };
-        opened.map_err(|error| match error.kind() {
-            ErrorKind::AlreadyExists => {
-                format!("{}: the file already exists; pass --force to overwrite it", super::input::shown(path))
-            }
-            _ => problem(path, &error),
-        })
+        Ok(Self { path: path.to_owned(), target: target.map_err(|error| problem(path, &error))? })
     }
 
-    /// Fails if the file exists.
-    fn create_empty(path: &Path) -> io::Result<Self> {
-        Ok(Self { path: path.to_owned(), file: new_file(path, "")?, remove_on_drop: true })
-    }
-
-    /// The file keeps its old content until [`Self::write`].
-    fn open_existing(path: &Path) -> io::Result<Self> {
-        // `create` matters if the path is a symbolic link whose target does not exist yet.
-        let file = OpenOptions::new().write(true).create(true).truncate(false).open(path)?;
-        Ok(Self { path: path.to_owned(), file, remove_on_drop: false })
-    }
-
-    pub(super) fn write(mut self, text: &str) -> Result<(), String> {
-        self.replace_content(text).map_err(|error| problem(&self.path, &error))?;
-        self.remove_on_drop = false;
-        Ok(())
-    }
-
-    fn replace_content(&mut self, text: &str) -> io::Result<()> {
-        if self.file.metadata().is_ok_and(|metadata| metadata.is_file()) {
-            match write_atomically(&self.path, text) {
-                Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ResourceBusy) => {}
-                result => return result,
-            }
-        }
-
-        // Write in place if renaming is impossible: a pipe, a read-only directory or a bind-mounted file.
-        let was_emptied = self.file.set_len(0).is_ok();
-        self.remove_on_drop |= was_emptied;
-        self.file.write_all(text.as_bytes())
+    pub(super) fn write(self, text: &str) -> Result<(), String> {
+        let written = match self.target {
+            Target::New => new_file(&self.path, text).map(drop),
+            Target::Replaced => replace(&self.path, text),
+            Target::Stream(mut stream) => stream.write_all(text.as_bytes()),
+        };
+        written.map_err(|error| problem(&self.path, &error))
     }
 }
 
-impl Drop for OutputFile {
-    fn drop(&mut self) {
-        // Never remove a symlink, such as `/dev/stdout`.
-        if self.remove_on_drop && self.path.symlink_metadata().is_ok_and(|metadata| metadata.is_file()) {
-            remove_file(&self.path).ok();
+fn check_creation(path: &Path) -> io::Result<()> {
+    drop(new_file(path, "")?);
+    fs::remove_file(path)
+}
+
+fn existing_target(path: &Path) -> io::Result<Target> {
+    if let Some(output) = inherited_output(path)? {
+        return Ok(Target::Stream(output));
+    }
+    // `create` matters if the path is a symbolic link whose target does not exist yet.
+    let file = OpenOptions::new().write(true).create(true).truncate(false).open(path)?;
+    Ok(if file.metadata()?.is_file() { Target::Replaced } else { Target::Stream(file) })
+}
+
+fn replace(path: &Path, text: &str) -> io::Result<()> {
+    match write_atomically(path, text) {
+        // Renaming is impossible in a read-only directory, and onto a bind-mounted file.
+        Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ResourceBusy) => {
+            fs::write(path, text)
         }
+        result => result,
     }
 }
 

@@ -79,12 +79,12 @@ pub(super) fn open_resumable_workshop(
     Ok(autosave)
 }
 
-/// Removes the workshop's state if the workshop is over. Otherwise it saves the state for the next start.
+/// Sets the workshop's state aside if the workshop is over. Otherwise it saves the state for the next start.
 pub(super) fn close_workshop(autosave: Autosave, app: &App) {
-    if app.is_workshop_over() && !autosave.has_workshop_continued() {
+    if app.is_workshop_over() {
         if let Err(error) = autosave.end_workshop() {
             let reason = cause(&error);
-            warn(&format!("the next start resumes this workshop, because its state cannot be removed: {reason}"));
+            warn(&format!("the next start resumes this workshop, because its state cannot be set aside: {reason}"));
         }
     } else if let Err(error) = autosave.save_and_stop() {
         let reason = cause(&error);

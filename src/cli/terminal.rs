@@ -52,15 +52,15 @@ pub(super) fn run_tui(mut program: impl Program, options: &LookOptions) -> Resul
 
 /// Like [`run_tui`], with the walkthrough's extras, such as large headlines and the report of a saved quiz.
 pub(super) fn run_walkthrough(runtime: &mut Runtime, options: &LookOptions) -> Result<u8, Failure> {
-    let status = prepare_and_run(options, |choice| runtime.run_walkthrough(choice))?;
-    // Ctrl-C saves an open quiz and quits at once, so no screen has shown the result of that save.
-    let unreported_save = runtime.app_mut().result_of_interrupt_save();
-    match unreported_save {
-        Some(Ok(saved)) => print(&format!("{saved}\n"))?,
+    let status = prepare_and_run(options, |choice| runtime.run_walkthrough(choice));
+    // Ctrl-C or a signal saves an open quiz and quits at once, so no screen has shown the result of that save.
+    match runtime.app_mut().result_of_save_at_exit() {
+        // The terminal may be gone, which must not change the exit status.
+        Some(Ok(saved)) => _ = print(&format!("{saved}\n")),
         Some(Err(problem)) => warn(problem),
         None => {}
     }
-    Ok(status)
+    status
 }
 
 /// Starts the thread pool, and then calls `run`, telling it whether the theme may follow the terminal.

@@ -66,8 +66,8 @@ impl Element {
 impl Display for Element {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { name, attributes, content } = self;
-        // A `path` is empty and always inside SVG, where HTML allows the shorter self-closing tag.
-        if *name == "path" {
+        // A `wbr` has no end tag. A `path` is empty and always inside SVG, where HTML allows the self-closing tag too.
+        if matches!(*name, "wbr" | "path") {
             write!(f, "<{name}{attributes}/>")
         } else {
             write!(f, "<{name}{attributes}>{content}</{name}>")

@@ -7,7 +7,7 @@
 //! - [`terminal`]: terminal size, output and modes.
 //! - [`signals`]: Ctrl-C, termination and job control.
 //! - [`process`]: shell commands, and child processes that are stopped together with their descendants.
-//! - [`files`]: the state directory and the private runtime directory.
+//! - [`files`]: the state directory, the private runtime directory and inherited outputs.
 //! - [`ipc`]: connections between processes of the same user.
 //! - [`net`]: options for listening sockets.
 //! - [`interfaces`]: this machine's network addresses.

@@ -90,7 +90,6 @@ impl Snapshot {
 
 /// The thread that saves a workshop.
 pub(crate) struct Autosave {
-    room: Room,
     /// Dropping it ends the thread.
     stop: Sender<()>,
     thread: JoinHandle<Saver>,
@@ -141,12 +140,7 @@ impl Autosave {
 
         let (stop, stopped) = mpsc::channel();
         let thread = thread::Builder::new().name("memory".to_owned()).spawn(move || saver.run(&stopped))?;
-        Ok(Self { room: room.clone(), stop, thread })
-    }
-
-    /// Whether anyone has voted or solved a level after the end of the second quiz.
-    pub(crate) fn has_workshop_continued(&self) -> bool {
-        self.room.state.lock().workshop.as_ref().is_some_and(|workshop| workshop.ending == Ending::Continued)
+        Ok(Self { stop, thread })
     }
 
     /// Saves the latest changes, for the next start to resume.
@@ -154,10 +148,11 @@ impl Autosave {
         self.stop_thread()?.save()
     }
 
-    /// Ends the workshop, so that the next start is a fresh one.
+    /// Ends the workshop, so that the next start is a fresh one. Its last state is set aside, in case that was a slip.
     pub(crate) fn end_workshop(self) -> io::Result<()> {
         let mut saver = self.stop_thread()?;
-        saver.discard_workshop()?;
+        saver.save()?;
+        saver.leave_workshop(StateFile::set_aside)?;
         // Without the marker, the next start only lacks its explanation.
         _ = saver.file.mark_ended();
         Ok(())
@@ -206,7 +201,7 @@ impl Saver {
         let mut snapshot = self.snapshot();
         let fresh_starts = self.room.state.lock().workshop.as_ref().map_or(0, |workshop| workshop.fresh_starts);
         if fresh_starts != self.saved_fresh_starts {
-            self.discard_workshop()?;
+            self.leave_workshop(StateFile::remove)?;
             self.saved_fresh_starts = fresh_starts;
             snapshot = self.snapshot();
         }
@@ -217,7 +212,7 @@ impl Saver {
         self.set_earlier_state_aside()?;
         match &snapshot {
             Some(state) => self.file.write(&SavedWorkshop::new(self.lesson.clone(), state.clone()))?,
-            None => self.remove_files()?,
+            None => self.files().try_for_each(StateFile::remove)?,
         }
         if let Some(outdated) = &self.files_at_start.outdated
             && *outdated != self.file
@@ -243,10 +238,12 @@ impl Saver {
         Ok(())
     }
 
-    /// The cutoff moves first. In the other order, a crash could leave a clean room that uses the discarded quiz.
-    fn discard_workshop(&mut self) -> io::Result<()> {
+    /// Keeps this workshop out of the next start. `take_away` removes one of its files, or sets that file aside.
+    ///
+    /// The cutoff moves first. In the other order, a crash could leave a clean room that uses this workshop's quiz.
+    fn leave_workshop(&mut self, take_away: fn(&StateFile) -> io::Result<()>) -> io::Result<()> {
         fresh_start::move_cutoff_to_now()?;
-        self.remove_files()?;
+        self.files().try_for_each(take_away)?;
         self.files_at_start = FilesAtStart::default();
         self.last_saved = None;
         self.is_earlier_group = false;
@@ -285,10 +282,8 @@ impl Saver {
         Some(snapshot)
     }
 
-    fn remove_files(&self) -> io::Result<()> {
-        for file in &self.files_at_start.all {
-            file.remove()?;
-        }
-        self.file.remove()
+    /// Every file from which this workshop could resume. Some of them may not exist.
+    fn files(&self) -> impl Iterator<Item = &StateFile> {
+        self.files_at_start.all.iter().chain([&self.file])
     }
 }

@@ -150,6 +150,10 @@ impl WorkshopServer for RoomHandle {
         self.room.state.lock().workshop.as_ref()?.save_error.clone()
     }
 
+    fn has_continued_after_second_quiz(&self) -> bool {
+        self.room.state.lock().workshop.as_ref().is_some_and(|workshop| workshop.ending == Ending::Continued)
+    }
+
     fn forget_rounds(&mut self, rounds: Range<u32>) {
         self.room.state.lock().ballot.forget_rounds(&rounds);
     }

@@ -5,6 +5,8 @@ import { DESKTOP, PHONE, SMALL_PHONE, audit, check, open, same, shownId } from '
 export async function appendix(address) {
   for (const size of [SMALL_PHONE, PHONE, DESKTOP]) await links(address, size);
   await longTitle(address);
+  await dismissal(address);
+  await narrowest(address);
 }
 
 /** @type {(address: string, size: object) => Promise<void>} */
@@ -47,5 +49,42 @@ async function longTitle(address) {
     return ['.place', '.cue.setup'].map((part) => document.querySelector(`.shown ${part}`).getBoundingClientRect().toJSON());
   });
   check('the sentence of a playing page starts below the title', cue.top >= title.bottom, { title, cue });
+  await page.close();
+}
+
+/** @type {(address: string) => Promise<void>} */
+async function dismissal(address) {
+  const page = await open(`${address}#advanced-1`, { ...DESKTOP, reducedMotion: true });
+  const ways = { Esc: () => page.keyboard.press('Escape'), 'a click on a button': () => page.click('#forward'), 'a click on the text': () => page.click('.shown h2', { position: { x: 2, y: 2 } }) };
+  for (const [name, dismiss] of Object.entries(ways)) {
+    await page.click('#appendix summary');
+    await dismiss();
+    check(`${name} closes the list`, !(await page.isVisible('#appendix ol')));
+    same(`${name} does nothing else`, await shownId(page), 'advanced-1');
+  }
+  await page.keyboard.press('Escape');
+  check('a second Esc leaves the appendix', await page.isVisible('.shown .outcomes'));
+  await page.close();
+}
+
+/** @type {(address: string) => Promise<void>} */
+async function narrowest(address) {
+  const page = await open(address, { ...SMALL_PHONE, reducedMotion: true });
+  /** @type {(id: ?string) => Promise<unknown>} */
+  const show = async (id) => {
+    await page.evaluate((id) => { location.hash = id; }, id);
+    return page.waitForSelector(`.shown[id="${id}"]`);
+  };
+  await show(await page.locator('section[id^=advanced][data-clip]').last().getAttribute('id'));
+  const { width } = await page.locator('#timeline').boundingBox();
+  check('the timeline is wide enough for a finger', width >= 64, width);
+
+  await show(await page.getAttribute('section:has(.decisions)', 'id'));
+  const brokenParts = await page.$$eval('.shown dt b', (labels) => labels.flatMap((label) => [...label.childNodes]).filter((part) => {
+    const range = new Range();
+    range.selectNodeContents(part);
+    return !part.textContent.includes(' ') && range.getClientRects().length > 1;
+  }).map((part) => part.textContent));
+  check('no status code of the recipe breaks in two', brokenParts.length === 0 && await page.locator('.shown wbr').count() > 0, brokenParts);
   await page.close();
 }

@@ -151,10 +151,17 @@ async function reloads(address, pages) {
   await reload(page);
   await jumpTo(page, wrong);
   await page.keyboard.press(String(await optionThatIs(page, 'right') + 1));
-  same('a reload changes neither a skipped nor a revealed answer', await score(page), 'You predicted 2 of 3 correctly.');
+  same('a reload forgets a skip, and keeps a revealed answer', await score(page), 'You predicted 3 of 4 correctly.');
 
   const otherTab = await open(address, { reducedMotion: true });
   same('another tab has no answers', await score(otherTab), '');
+  await jumpTo(otherTab, skipped);
+  await forward(otherTab);
+  for (const id of [skipped, wrong, ...right]) {
+    await choose(otherTab, id, 'right');
+    await forward(otherTab);
+  }
+  same('without a reload, a skipped question does not count', await score(otherTab), 'You predicted 3 of 3 correctly.');
   for (const tab of [page, otherTab]) await tab.close();
 }
 

@@ -1,6 +1,6 @@
 // A phone on a slow network: its votes arrive late, out of order or not at all.
 import { SMALL_PHONE, check, phone, same } from './browser.mjs';
-import { present, turnToQuestion, vote } from './presenter.mjs';
+import { NEXT_PAGE, RIGHT, pauseBeforeKey, present, turnToQuestion, vote } from './presenter.mjs';
 import { oneQuestion } from './talk.mjs';
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -37,7 +37,57 @@ async function checkWarningIsClear(name, page) {
   check(`${name} is in view, below the question`, warning.y >= heading.y + heading.height && warning.y + warning.height <= SMALL_PHONE.height, { warning, heading });
 }
 
+/** @type {(page: Page, text: string) => Promise<unknown>} */
+const untilStatusSays = (page, text) => page.locator('#status', { hasText: text }).waitFor();
+
+async function overtakenAndLateVotes() {
+  const host = await present(`--lesson "${oneQuestion('How many?')}"`);
+  const page = await phone(host.address, { ...SMALL_PHONE, losesHost: true, missesVote: true });
+  try {
+    await turnToQuestion(host);
+    await page.route('**/vote', (route) => route.abort());
+    await page.locator('#options button').first().tap();
+    const otherTab = await page.context().newPage();
+    await otherTab.goto(host.address);
+    await vote(otherTab, 1);
+    await page.unroute('**/vote');
+    await page.reload();
+    await untilMarked(page, 1);
+    await pauseBeforeKey();
+    check('a tab whose vote another has overtaken names the vote that counts', (await page.textContent('#status')).startsWith('You voted for'), await page.textContent('#status'));
+
+    await tapAndHold(page, 0);
+    host.press(NEXT_PAGE);
+    await untilStatusSays(page, 'Your last vote came too late');
+    await otherTab.waitForSelector('#options .right');
+    check('a vote in time gets no such remark', !(await otherTab.textContent('#status')).includes('late'));
+  } finally {
+    await page.context().close();
+    await host.end();
+  }
+}
+
+async function warningInQuiz() {
+  const host = await present('quiz');
+  const page = await phone(host.address, { ...SMALL_PHONE, losesHost: true });
+  try {
+    host.press(RIGHT);
+    await pauseBeforeKey();
+    host.press(NEXT_PAGE);
+    await page.getByText('Question 2 of 6').waitFor();
+    await tapAndHold(page, 0);
+    await page.waitForSelector('#slow');
+    const [warning, situation] = await Promise.all(['#slow', '#premise > p'].map((part) => page.locator(part).boundingBox()));
+    check('in a quiz, the warning is above the situation and its options', warning.y >= 0 && warning.y + warning.height <= situation.y, { warning, situation });
+  } finally {
+    await page.context().close();
+    await host.end();
+  }
+}
+
 export async function slowNetwork() {
+  await overtakenAndLateVotes();
+  await warningInQuiz();
   const lesson = `--lesson "${oneQuestion('How many?')}"`;
   let host = await present(lesson);
   const { port } = new URL(host.address);

@@ -168,6 +168,15 @@ async function loadSlowly(page) {
   check('the first picture replaces that message', !(await page.isVisible('#loading')));
 }
 
+async function moveSlowly(page) {
+  await page.route('**/seat', (route) => route.request().postData().includes('Enter') || route.continue());
+  await page.locator('#buttons button', { hasText: 'deliver' }).tap();
+  await page.waitForSelector('#slow');
+  const [warning, stage] = await Promise.all(['#slow', '#stage'].map((part) => page.locator(part).boundingBox()));
+  check('the warning about a move leaves the picture free', warning.y >= stage.y + stage.height, { warning, stage });
+  same('a waiting button keeps its colours', await page.$eval('.pressed', (button) => getComputedStyle(button).filter), 'none');
+}
+
 async function moveWithoutHost(page) {
   await page.route('**/seat', (route) => (route.request().postData().includes('Enter') ? route.abort() : route.continue()));
   await tap(page, 'deliver');
@@ -205,6 +214,7 @@ export async function seats() {
     for (const size of [SMALL, SIDEWAYS]) await withSeat(address, size, winEveryLevel);
     for (const size of [UPRIGHT, SIDEWAYS]) await withSeat(address, size, tapLists);
     await withSeat(address, DESKTOP, useKeys);
+    await withSeat(address, { ...SMALL, theme: 'light', losesHost: true }, moveSlowly);
     for (const mishap of [loseResponse, loadSlowly, moveWithoutHost]) await withSeat(address, { ...UPRIGHT, losesHost: true }, mishap);
   } finally {
     await end();

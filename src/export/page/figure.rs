@@ -147,8 +147,14 @@ fn decision_row(RecipeDecision { after: response, detail, then: next_step }: &Re
         NextStep::Unknown => ("other", "?"),
     };
     let [long_label, _] = next_step.long_and_short_label();
+
+    // A narrow column may break `Timeout/409/429/5xx` after a slash, instead of within a word.
+    let mut response_label = element("b");
+    for part in response.split_inclusive('/') {
+        response_label = response_label.text(part).children(part.ends_with('/').then(|| element("wbr")));
+    }
     element("div")
-        .child(element("dt").child(element("b").text(response)).text(detail))
+        .child(element("dt").child(response_label).text(detail))
         .child(element("dd").class(class).text(format!("{mark} {long_label}")))
 }
 

@@ -1,8 +1,9 @@
-//! Per-user directories and private files.
+//! Per-user directories, private files and inherited outputs.
 
 use std::env;
 use std::fs::{self, DirBuilder, File, Metadata};
 use std::io;
+use std::os::fd::AsFd as _;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
@@ -68,6 +69,23 @@ pub fn lock_dir(dir: &Path) -> io::Result<File> {
     let file = File::open(dir)?;
     file.lock()?;
     Ok(file)
+}
+
+/// Opens `path` to continue it, if the parent has passed it to this process as an output: as standard output, as
+/// standard error, or as another descriptor such as `/dev/fd/3`. Replacing that file would cut the parent off from it.
+pub fn inherited_output(path: &Path) -> io::Result<Option<File>> {
+    let Ok(target) = fs::metadata(path) else { return Ok(None) };
+    // A copy of the descriptor shares its position, so the program's own output does not overwrite the text.
+    for stream in [io::stdout().as_fd(), io::stderr().as_fd()] {
+        let stream = File::from(stream.try_clone_to_owned()?);
+        let open = stream.metadata()?;
+        if (open.dev(), open.ino()) == (target.dev(), target.ino()) {
+            return Ok(Some(stream));
+        }
+    }
+
+    let names_descriptor = ["/dev/fd", "/proc/self/fd"].iter().any(|folder| path.starts_with(folder));
+    names_descriptor.then(|| File::options().append(true).open(path)).transpose()
 }
 
 fn absolute_path_from_env(variable: &str) -> Option<PathBuf> {

@@ -47,6 +47,11 @@ pub fn lock_dir(dir: &Path) -> io::Result<File> {
     Ok(file)
 }
 
+/// Always `None`: Windows has no path such as `/dev/stdout` that leads to a redirected file.
+pub fn inherited_output(_path: &Path) -> io::Result<Option<File>> {
+    Ok(None)
+}
+
 fn local_app_data() -> Option<PathBuf> {
     absolute_path_from_env("LOCALAPPDATA").or_else(|| Some(env::home_dir()?.join(r"AppData\Local")))
 }

@@ -2,7 +2,7 @@
 //!
 //! Each lesson has its own file, `PORT-ID.json`, in which the ID is a hash of the lesson's questions and `--short`. So
 //! starting another lesson overwrites nothing. Version 1 of the file format had only `PORT.json`. A workshop
-//! that has ended leaves only `PORT-ID.ended`, from which the next start can say why it is a fresh one.
+//! that has ended is set aside, and leaves `PORT-ID.ended`, from which the next start can say why it is a fresh one.
 
 use std::fmt;
 use std::fs::{self, File};
@@ -158,9 +158,9 @@ impl StateFile {
         modified_at(&self.end_marker_path()).is_some_and(|time| time.elapsed().unwrap_or_default() <= RESUME_AGE_MAX)
     }
 
-    /// Renames a damaged or outdated file, so that later starts ignore it. If that fails, the next write replaces it.
-    pub(super) fn set_aside(&self) {
-        _ = fs::rename(&self.path, self.free_set_aside_path());
+    /// Renames the file, so that later starts ignore it. Succeeds also if the file does not exist.
+    pub(super) fn set_aside(&self) -> io::Result<()> {
+        ignore_missing_file(fs::rename(&self.path, self.free_set_aside_path()))
     }
 
     /// Like [`Self::set_aside`], but the file stays too, so that a crash cannot leave the workshop without one.
@@ -181,14 +181,18 @@ impl StateFile {
 
     /// Succeeds also if the file does not exist.
     pub(super) fn remove(&self) -> io::Result<()> {
-        match fs::remove_file(&self.path) {
-            Err(error) if !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Err(error),
-            _ => Ok(()),
-        }
+        ignore_missing_file(fs::remove_file(&self.path))
     }
 
     fn end_marker_path(&self) -> PathBuf {
         self.path.with_extension("ended")
+    }
+}
+
+fn ignore_missing_file(result: io::Result<()>) -> io::Result<()> {
+    match result {
+        Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Ok(()),
+        result => result,
     }
 }
 

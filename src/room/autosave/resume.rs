@@ -5,9 +5,11 @@
 //! | The saved workshop is | Then |
 //! |---|---|
 //! | from [this lesson](super::lesson) | The best match resumes, or the newest of equals. The others are set aside |
-//! | from this lesson, and has ended | Its file is gone, and the room starts afresh |
+//! | from this lesson, and has ended | It was set aside then, and the room starts afresh |
 //! | from another lesson | It is kept, and resumes when the host starts that lesson again |
 //! | too old, damaged, or at odds with its own lesson | It is *set aside*: renamed, so that later starts ignore it |
+//!
+//! A file that cannot be set aside never stops a talk. It stays until a save replaces it.
 //!
 //! The host may have edited the lesson meanwhile, and moved a question to another beat. Votes are saved by
 //! [round](crate::room), whose number is derived from the question's beat. So the rounds of a moved question are
@@ -30,13 +32,14 @@ use crate::room::Room;
 use crate::room::ballot::{FirstWordings, Votes};
 use crate::room::gate::Signer;
 
-const ENDED_NOTICE: &str = "The room has started afresh, because the last workshop ended with its second quiz.";
+const ENDED_NOTICE: &str =
+    "The room has started afresh, because the last workshop ended with its second quiz, and was set aside.";
 const SUPERSEDED_NOTICE: &str = "Another workshop of this lesson was set aside.";
 
 /// The files of the open lesson's workshop at the start.
 #[derive(Default)]
 pub(super) struct FilesAtStart {
-    /// They are all removed when the workshop ends.
+    /// They are all set aside when the workshop ends.
     pub(super) all: Vec<StateFile>,
     /// The one that has resumed, if it describes the lesson as it was before an edit, a move or an upgrade.
     pub(super) outdated: Option<StateFile>,
@@ -98,7 +101,7 @@ pub(super) fn resume_best(
             match saved.lesson {
                 // If it stayed, a later edit could make it the best match, and take the room back to its state.
                 SavedLesson::Outline(_) => {
-                    file.set_aside();
+                    _ = file.set_aside();
                     notice.sentences.push(SUPERSEDED_NOTICE.to_owned());
                 }
                 // It may belong to another lesson of the same shape, and it never outranks a newer workshop.
@@ -114,7 +117,7 @@ pub(super) fn resume_best(
                 files.outdated = Some(file.clone());
             }
         } else {
-            file.set_aside();
+            _ = file.set_aside();
             notice.sentences.push(set_aside_notice(ResumeError::Damaged));
         }
     }
@@ -190,7 +193,7 @@ fn read_folder<'a>(
                 }
             }
             Err(reason) => {
-                file.set_aside();
+                _ = file.set_aside();
                 notices.push(set_aside_notice(reason));
             }
         }

@@ -332,7 +332,10 @@ fn esc_restores_the_page_the_clock_and_the_pause_after_a_visit() {
             if was_moving {
                 assert!(speaker.app.is_animating() || speaker.says_paused(), "{}", speaker.report());
             } else {
-                assert!(speaker.screen() == before, "{}\n{before}", speaker.report());
+                // A visit ends the offer to undo a jump, which changes the hints in the last row.
+                let rows = before.lines().count() - usize::from(before.contains("Esc back"));
+                let is_restored = speaker.screen().lines().take(rows).eq(before.lines().take(rows));
+                assert!(is_restored, "{}\n{before}", speaker.report());
             }
             paused_visits += usize::from(speaker.says_paused());
             speaker.wander_anywhere();

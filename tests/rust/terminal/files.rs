@@ -1,8 +1,10 @@
-//! Reloading the scenario file and exporting a run.
+//! Reloading the scenario file, exporting a run, and saving a quiz.
 
 use std::fs;
 
-use crate::terminal::session::{CTRL_C, CTRL_S, RIGHT, Session, wait_for};
+use rustix::process::Signal;
+
+use crate::terminal::session::{CTRL_C, CTRL_S, RIGHT, Session, assert_exits, each_at_once, wait_for};
 
 #[test]
 fn the_open_file_reloads_when_saved() {
@@ -91,4 +93,26 @@ fn the_export_of_a_lesson_shows_its_progress() {
     let session = arguments.into_iter().fold(Session::new().prelude("exec >/dev/null;"), Session::arg).spawn();
 
     wait_for("a bar with some progress", || session.count(b"\rexport [#") > 0);
+}
+
+#[test]
+fn a_quiz_saves_its_answers_however_it_ends() {
+    // `None` closes the terminal.
+    each_at_once([Some(Signal::TERM), Some(Signal::HUP), Some(Signal::INT), None], |signal| {
+        let folder = tempfile::tempdir().expect("a folder");
+        let file = folder.path().join("before.json");
+        let mut session = Session::new().arg("quiz").arg("--out").arg(&file.to_string_lossy()).start();
+        let unanswered = session.screen();
+        session.send(b"1");
+        session.wait_for_change(&unanswered);
+
+        match signal {
+            Some(signal) => session.signal(signal),
+            None => _ = session.close_terminal(),
+        }
+        assert_exits(session.program);
+
+        let saved: serde_json::Value = serde_json::from_slice(&fs::read(&file).expect("the results")).expect("JSON");
+        assert_eq!(saved["items"][0]["answered"], 1, "{signal:?}");
+    });
 }

@@ -1,4 +1,4 @@
-//! After the second quiz, a workshop resumes only if someone has voted or solved a level since.
+//! After the second quiz, a workshop resumes only if the levels were open, or someone has voted or solved a level since.
 
 use std::{fs, thread};
 
@@ -6,13 +6,14 @@ use rustix::process::Signal;
 use serde_json::Value;
 
 use super::{BACK, Browser, END, FORWARD, Host, LEVELS, PAUSE_ON_NEW_QUESTION, Phone, QUIZ_AFTER, round_of, state};
-use crate::support::data;
+use crate::support::{data, folders};
 use crate::terminal::session::{CTRL_C, CTRL_S};
 
 const LESSON: &str = "m\x1b[H\x1b[B\r";
 const HOME: &str = "\x1b[H";
 const WIN_FIRST_LEVEL: &str = "Enter 1 Enter →";
 const RESUMED: &str = "has resumed.";
+const QUITTING_ENDS: &str = "Quitting ends the workshop.";
 const AFRESH: &str = "has started afresh, because the last workshop ended";
 
 /// A host whose lesson has questions, and one phone.
@@ -130,6 +131,8 @@ fn earlier_levels_and_hands_and_a_game_that_is_not_won_let_the_next_group_start_
     host.wait_for(RESUMED);
     open_levels(&mut host, &mut player);
     assert_eq!(player.keys("Enter"), 200);
+    host.press(LESSON);
+    host.wait_for("3/7");
 
     interrupt_and_start_again(&mut host);
 
@@ -150,4 +153,72 @@ fn a_second_quiz_that_is_cleared_and_taken_again_ends_the_workshop() {
     interrupt_and_start_again(&mut host);
 
     host.wait_for(AFRESH);
+}
+
+/// Saves the results, presses `q` twice, and returns the screen with the prompt.
+fn save_and_quit(host: &mut Host) -> String {
+    host.session.send(b"q");
+    host.wait_for("Ctrl-S saves it,");
+    host.session.send(CTRL_S);
+    host.wait_for("Saved");
+    host.session.send(b"q");
+    host.wait_for("Press q again");
+    let prompt = host.session.screen();
+
+    thread::sleep(PAUSE_ON_NEW_QUESTION);
+    host.session.send(b"q");
+    host.session.assert_exit(0);
+    prompt
+}
+
+#[test]
+fn a_workshop_that_is_quit_in_the_levels_resumes_although_nobody_has_solved_one() {
+    let (mut host, mut player) = workshop("quit-in-levels");
+    finish_second_quiz(&mut host, &mut player.phone);
+    let scores = state(&mut player.phone)["scores"].take();
+    open_levels(&mut host, &mut player);
+    assert_eq!(player.keys("Enter"), 200);
+
+    let prompt = save_and_quit(&mut host);
+    host.start_again();
+
+    assert!(!prompt.contains(QUITTING_ENDS), "{prompt}");
+    host.wait_for("has resumed. It was at the levels,");
+    assert_eq!(state(&mut player.phone)["scores"], scores);
+}
+
+#[test]
+fn the_prompt_does_not_announce_the_end_of_a_workshop_that_has_continued() {
+    let (mut host, mut player) = workshop("continued-prompt");
+    finish_second_quiz(&mut host, &mut player.phone);
+    open_levels(&mut host, &mut player);
+    player.keys(WIN_FIRST_LEVEL);
+    host.press(LESSON);
+    host.wait_for("1/7");
+
+    let prompt = save_and_quit(&mut host);
+    host.start_again();
+
+    assert!(!prompt.contains(QUITTING_ENDS), "{prompt}");
+    host.wait_for(RESUMED);
+}
+
+#[test]
+fn a_workshop_that_has_ended_says_so_and_resumes_from_the_file_that_was_set_aside() {
+    let (mut host, mut player) = workshop("set-aside");
+    finish_second_quiz(&mut host, &mut player.phone);
+    let scores = state(&mut player.phone)["scores"].take();
+
+    let prompt = save_and_quit(&mut host);
+    host.start_again();
+    host.wait_for(AFRESH);
+    host.end_by(Signal::TERM);
+    let files = folders::entries(host.home.join("retryscope/rooms"));
+    let copy = files.iter().filter_map(|file| file.to_str()).find(|name| name.ends_with(".set-aside.json")).unwrap();
+    fs::rename(copy, copy.replace(".set-aside", "")).unwrap();
+    host.start_again();
+
+    assert!(prompt.contains(QUITTING_ENDS), "{prompt}");
+    host.wait_for(RESUMED);
+    assert_eq!(state(&mut player.phone)["scores"], scores);
 }

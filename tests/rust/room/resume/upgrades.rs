@@ -1,7 +1,7 @@
 //! A workshop resumes although the program or the lesson's file has changed.
 //!
-//! 6a7b9910 saved the first format, 8bba9724 and 4dd6dff7 the second, and 5bb2a00f the third, which 563d978f extended.
-//! In the workshop of 8bba9724, three phones have voted on the whole first quiz, the lesson's first question and half of
+//! 6a7b9910 saved the first format, 8bba9724 and 4dd6dff7 the second, and 5bb2a00f the third, which 563d978f and
+//! a3f025d90 extended. In the workshop of 8bba9724, three phones have voted on the whole first quiz, the lesson's first question and half of
 //! the second quiz. Ctrl-C then saved the two files of results. In the others, they have voted on the first question of
 //! the first quiz, and on every question of the lesson up to the open page.
 
@@ -275,6 +275,22 @@ fn a_persian_workshop_of_c728acd9_keeps_its_votes_and_shows_its_joiners() {
     for hashes in ["titleHash", "questions"] {
         assert_eq!(resaved["lesson"]["identity"][hashes], saved["lesson"]["identity"][hashes]);
     }
+}
+
+/// Its second quiz has ended and is saved, and the phones have since voted on the lesson's first question.
+#[test]
+fn a_workshop_of_a3f025d90_keeps_its_sequence_numbers_and_outlasts_a_further_restart() {
+    let (mut host, mut phone) = upgraded("continued", "a3f025d90-continued");
+    write_edited_lesson(&host, |_| {});
+
+    host.start_again();
+    host.wait_for("has resumed. It was at page 2 of the lesson, and 3 had joined.");
+    interrupt(&mut host);
+    host.start_again();
+    host.wait_for("has resumed.");
+
+    let asked = state(&mut phone);
+    assert_eq!([&asked["mine"], &asked["sequence"]], [1, 108]);
 }
 
 #[test]
