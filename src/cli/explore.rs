@@ -316,7 +316,7 @@ fn exit_status(searches: &[(Option<Text>, Exploration)]) -> u8 {
         return EXIT_FAILED;
     }
     // A search that had to skip runs must not pass in CI. Its input is too large for a verdict.
-    let is_incomplete = searches.iter().any(|(_, search)| search.has_skipped_runs());
+    let is_incomplete = searches.iter().any(|(_, search)| search.has_coverage_gap());
     if is_incomplete { EXIT_BAD_INPUT } else { EXIT_OK }
 }
 

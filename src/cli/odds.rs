@@ -124,8 +124,7 @@ impl OddsArgs {
                     None => continue,
                 }
             };
-            // The row describes only the strategy so far. The spec also knows whether the key is hashed or pinned.
-            rows.push(Row { policy: report::odds::describe_policy(spec), ..row });
+            rows.push(row);
         }
         Ok(rows)
     }

@@ -14,7 +14,7 @@ pub(super) fn preset_parser<T: Preset + Clone + Send + Sync>() -> impl TypedValu
 
 fn with_help(name: &'static str) -> PossibleValue {
     let value = PossibleValue::new(name);
-    if name == "pinned-intent-key" { value.help("An older form without a record; use pinned-key") } else { value }
+    if name == "pinned-intent-key" { value.help("The article's form, without a record; use pinned-key") } else { value }
 }
 
 /// Unlike [`preset_parser`], this only checks the name, because `all` is not one preset. [`distinct_presets`] resolves
@@ -25,8 +25,7 @@ pub(super) fn preset_or_all_parser<T: Preset>() -> PossibleValuesParser {
 
 /// Resolves preset names in order, without duplicates. Clap has already refused any unknown name.
 ///
-/// The name `all` stands for `all_names`, which need not be every preset. For compatibility, `--strategies all` leaves
-/// out the newer `pinned-key` and `hashed-key`.
+/// The name `all` stands for `all_names`.
 pub(super) fn distinct_presets<T: Preset>(names: &[String], all_names: &[&str]) -> Vec<T> {
     let mut presets = Vec::new();
     for name in names {

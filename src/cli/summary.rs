@@ -40,8 +40,7 @@ pub(super) fn render_default(
 
 /// The summary for a template that the user chose. `selected` holds the options `--strategies` and `--faults`.
 pub(super) fn render(selected: &SetOptions, template: &RunSpec, format: SummaryFormat) -> Result<String, Failure> {
-    // A *bare scenario* uses none of the newer features (circumstances, hashed keys and records), so it keeps the
-    // behaviour of earlier releases.
+    // Without circumstances, a hashed key or a record, these are the article's runs, whose pinned key has no record.
     let pinned_intent_key =
         if template.is_bare_scenario() { PinnedIntentKey::WithoutRecord } else { PinnedIntentKey::WithRecord };
     render_table(selected, template, pinned_intent_key, format)

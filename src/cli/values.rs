@@ -137,7 +137,8 @@ impl SetOptions {
             return main_four.to_vec();
         }
 
-        let names_selected_by_all: Vec<&str> = Strategy::plain_presets().map(Strategy::name).collect();
+        let plain = Strategy::plain_presets().map(Strategy::name);
+        let names_selected_by_all: Vec<&str> = plain.chain(["pinned-key", "hashed-key"]).collect();
         distinct_presets(&self.strategies, &names_selected_by_all)
     }
 

@@ -7,6 +7,7 @@
 
 pub mod caveat;
 
+use crate::trace::judgement::AgentResult;
 use crate::trace::{OutcomeKind, Trace, Verdict};
 
 /// How good an outcome is, from best to worst.
@@ -45,4 +46,16 @@ pub fn outcome_of_run(trace: &Trace) -> Option<OutcomeKind> {
         return None;
     }
     Some(trace.worst())
+}
+
+/// Each agent's result, as an output states it. No agent is right in a run with a [`caveat`], so such an agent has no
+/// outcome.
+pub fn agent_results(trace: &Trace) -> Vec<AgentResult<'_>> {
+    let mut agents = trace.agent_results();
+    if caveat::of_run(trace).is_some() {
+        for agent in &mut agents {
+            agent.kind.take_if(|kind| *kind == OutcomeKind::Right);
+        }
+    }
+    agents
 }

@@ -18,6 +18,7 @@
 
 use std::collections::BTreeMap;
 
+use retryscope_core::judgement::{self, caveat};
 use retryscope_core::model::{AgentId, Time};
 use retryscope_core::trace::event::{agent_event, any_event, attempt_event};
 use retryscope_core::trace::story::key_words;
@@ -78,13 +79,17 @@ pub fn spans(trace: &Trace) -> Vec<Span> {
 /// One span for each agent, from its first event to its report, or else to the end of the run.
 fn task_spans(trace: &Trace) -> Vec<Span> {
     let mut spans = Vec::new();
-    for (id, agent) in trace.agents().zip(trace.agent_results()) {
+    for (id, agent) in trace.agents().zip(judgement::agent_results(trace)) {
         // A recording of a real client may lack the report, even though the client made one.
         let is_report_unknown = agent.report.is_none() && trace.misses_report();
         let report = if is_report_unknown { "not known".to_owned() } else { agent.report_text() };
-        let outcome = match agent.kind {
-            Some(outcome_kind) => outcome_kind.name().to_owned(),
-            None => trace.incomplete_outcome().unwrap_or_default(),
+        let outcome = if let Some(kind) = agent.kind {
+            kind.name().to_owned()
+        } else if let Some(caveat) = caveat::of_run(trace) {
+            let [long_label, _] = caveat.long_and_short_label();
+            long_label.to_owned()
+        } else {
+            trace.incomplete_outcome().unwrap_or_default()
         };
         spans.push(Span {
             name: format!("task {}", trace.task_of(id).tool),

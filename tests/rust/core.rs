@@ -19,6 +19,7 @@ mod live;
 mod long_runs;
 mod odds;
 mod one_advice;
+mod one_verdict;
 mod ordinary_events;
 mod person;
 mod pinned;

@@ -65,7 +65,7 @@ pub(in crate::cli) fn run(args: &ProbeArgs) -> Result<u8, Failure> {
         return print(&probe.dry_run(args.format)).map(|()| EXIT_OK);
     }
 
-    // Open the outputs first, so that a bad path costs no writes to the service.
+    // Check the outputs first, so that a bad path costs no writes to the service.
     let record_files = args.out.as_deref().map(|dir| open_records(dir, &probe, args.force)).transpose()?;
     let scenario_file =
         args.scenario_out.as_deref().map(|file| OutputFile::create_or_replace(file, args.force)).transpose()?;

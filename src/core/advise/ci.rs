@@ -105,7 +105,7 @@ impl CiSearch {
 
         if search.failure().is_some() {
             SearchVerdict::Fail
-        } else if search.has_skipped_runs() {
+        } else if search.has_coverage_gap() {
             SearchVerdict::Incomplete
         } else {
             SearchVerdict::Pass

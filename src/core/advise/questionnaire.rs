@@ -7,8 +7,7 @@
 //! nothing. That is how a preset or a file prefills the answers. A file can also match no answer, as with a retention
 //! of 5 minutes.
 //!
-//! The functions here take a `Scenario`, which cannot express a pinned key. [`spec`] has their counterparts for a
-//! `RunSpec`, which can.
+//! This file has the questions and their words. [`spec`] applies the answers to a run, and reads them from one.
 
 mod spec;
 
@@ -17,8 +16,6 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::rewording;
-use super::rewording::drift_of_hashed_answer;
 use crate::model::by_name::Preset;
 use crate::model::contract::{Keys, ReadPath};
 use crate::model::number::counted;
@@ -105,9 +102,10 @@ pub fn is_relevant(question: &Question, run: &RunSpec) -> bool {
 
 impl Question {
     /// The index of the answer that matches the scenario, if any.
-    pub fn given(&self, scenario: &Scenario) -> Option<usize> {
-        // An answer matches if applying it changes nothing but names.
-        self.answers.iter().position(|answer| answer.apply(scenario).is_ok_and(|changed| is_same(&changed, scenario)))
+    fn given(&self, scenario: &Scenario) -> Option<usize> {
+        let run = RunSpec::from_scenario(scenario.clone());
+        let changes_nothing = |answer| spec::with_settings_of(&run, &[answer]).is_ok_and(|changed| changed == run);
+        self.answers.iter().position(changes_nothing)
     }
 
     /// The text of the matching answer, or the scenario's own value if none matches.
@@ -191,26 +189,6 @@ impl Answer {
     fn allows_several_attempts(&self) -> bool {
         self.set.pointer("/strategy/maxAttempts").is_some_and(|attempts| attempts != 1)
     }
-
-    /// Applies this answer. Fails if it contradicts the rest of the scenario.
-    pub fn apply(&self, scenario: &Scenario) -> Result<Scenario, json::Errors> {
-        answered(scenario, &[self])
-    }
-}
-
-/// Applies all answers. Fails if they contradict each other or the scenario.
-pub fn answered(scenario: &Scenario, answers: &[&Answer]) -> Result<Scenario, json::Errors> {
-    let mut answers: Vec<Answer> = answers.iter().copied().cloned().collect();
-    for hashed in answers.iter_mut().filter(|answer| answer.client_key() == Some("hashed")) {
-        hashed.set["strategy"]["drift"] = serde_json::json!(drift_of_hashed_answer());
-    }
-
-    let answers: Vec<&Answer> = answers.iter().collect();
-    let mut changed = spec::with_settings_of(&RunSpec::from_scenario(scenario.clone()), &answers)?.approximation();
-    if !is_same_service(&changed.contract, &scenario.contract) {
-        changed.contract.source = None;
-    }
-    Ok(changed)
 }
 
 /// The client and service of a run, without its fault and expectations.
@@ -242,19 +220,6 @@ pub fn default_task(contract: &Contract) -> Task {
     } else {
         Task::default()
     }
-}
-
-/// Whether two scenarios are equal apart from names.
-pub fn is_same(one: &Scenario, other: &Scenario) -> bool {
-    if !is_same_service(&one.contract, &other.contract) {
-        return false;
-    }
-    let mut renamed = other.clone();
-    renamed.name = one.name.clone();
-    renamed.strategy.name = one.strategy.name.clone();
-    // The contracts were compared above.
-    renamed.contract = one.contract.clone();
-    *one == renamed
 }
 
 /// Whether two contracts are equal apart from their names and the sources that they cite.
@@ -303,12 +268,6 @@ fn key_with_drift_text(strategy: &Strategy) -> Option<&'static str> {
     if strategy.key != KeySource::PerIntent {
         return None;
     }
-    let drift = strategy.drift.as_ref()?;
-    // One listed answer, `hashed`, adds a drift itself: a reworded description. That answer keeps its own text.
-    if *drift == rewording::drift_of_hashed_answer() {
-        return None;
-    }
-
-    let recomputes_key = drift.key_follows;
+    let recomputes_key = strategy.drift.as_ref()?.key_follows;
     Some(if recomputes_key { "a hash of arguments that change" } else { "one key, with arguments that change" })
 }

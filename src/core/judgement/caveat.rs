@@ -20,7 +20,7 @@ pub(crate) const ENDLESS: SimDuration = SimDuration::ms(u64::MAX / 4);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Caveat {
     LateRequest(LateRequest),
-    /// The task took effect once, but with another amount or the like.
+    /// The task took effect once, but with another amount or the like. After "completed", that is a false success.
     OtherArguments(ChargeId),
     /// A circumstance such as `second-worker` was not simulated, because the run has the maximum of eight agents.
     CircumstanceNotSimulated,
@@ -47,14 +47,21 @@ pub fn of_run(trace: &Trace) -> Option<Caveat> {
     if let Some(late) = late_request(trace) {
         return Some(Caveat::LateRequest(late));
     }
-    // A run with a duplicate is wrong, so this is its task's only charge.
-    trace.unintended_charge().map(|charge| Caveat::OtherArguments(charge.id))
+    trace.unintended_charges().next().map(|charge| Caveat::OtherArguments(charge.id))
+}
+
+/// Why the run's count of effects misleads: its caveat, or else the other arguments that make it a false success.
+pub fn about_count(trace: &Trace) -> Option<Caveat> {
+    if trace.worst() == OutcomeKind::FalseSuccess {
+        return trace.unintended_success().map(|charge| Caveat::OtherArguments(charge.id));
+    }
+    of_run(trace)
 }
 
 /// The warning for an output that prints the run's counts, but not its other warnings. Unlike [`of_run`], it also names
 /// a late request of a run that is wrong anyway.
 pub fn warning(trace: &Trace) -> Option<String> {
-    let caveat = late_request(trace).map(Caveat::LateRequest).or_else(|| of_run(trace))?;
+    let caveat = late_request(trace).map(Caveat::LateRequest).or_else(|| about_count(trace))?;
     let [statement, detail] = caveat.sentences(trace);
     Some(match caveat {
         Caveat::OtherArguments(charge) => format!("{} {detail}", other_arguments_warning(trace, charge)),

@@ -14,9 +14,9 @@
 //! | [`RunSpec::settings`] | With the circumstances applied | The strategy has a `crash`. Only `no-responses` is listed. |
 
 mod check;
-pub(crate) mod conversion;
 mod describe;
 pub(crate) mod file;
+mod inference;
 mod inlining;
 
 mod pin;

@@ -11,6 +11,7 @@ mod changes;
 mod free_text;
 pub mod names;
 mod rephrase;
+mod unintended;
 
 pub use changes::drift_changes_operation;
 pub(crate) use changes::{is_drift_rewording, model_changes_operation};

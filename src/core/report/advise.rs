@@ -260,8 +260,6 @@ pub fn json(advice: &Advice, file: &str, has_no_answers: bool) -> String {
             Remedy::Service => "another-answer",
             Remedy::None => "nothing",
         },
-        // Both fields hold the recommended scenario, but only "recipe" is exact.
-        "scenario": advice.approximate_recommendation(),
         "recipe": advice.recommended_spec(),
         "checklist": ticket.checklist(),
         "ci": ci_line(advice, file),

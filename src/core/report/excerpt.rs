@@ -85,15 +85,9 @@ pub(super) fn add_run(report: &mut Outline, run: &Trace, harm: OutcomeKind) {
 /// - With an effect that has the wrong arguments: that effect alone.
 fn proof(run: &Trace, harm: OutcomeKind) -> Vec<&Event> {
     let events = run.events();
-    let outcomes = run.kinds();
-    let Some((agent, _)) = run.agents().zip(outcomes).find(|(_, outcome)| *outcome == harm) else {
-        // No agent has this outcome by its count of effects, so the harm is an effect with the wrong arguments.
-        let wrong_charge = run.unintended_charge().map(|charge| charge.id);
-        return events
-            .iter()
-            .filter(|event| matches!(event.what, EventKind::Committed { charge, .. } if Some(charge) == wrong_charge))
-            .collect();
-    };
+    let harmed_agent = run.agents().zip(run.kinds()).find(|(_, outcome)| *outcome == harm).map(|(agent, _)| agent);
+    // `check` also shows an unintended charge after an honest report, for which no agent has this outcome.
+    let Some(agent) = harmed_agent.or_else(|| Some(run.unintended_charges().next()?.agent)) else { return Vec::new() };
 
     let harmed_task = run.task_id_of(agent);
     let effects =
@@ -102,7 +96,8 @@ fn proof(run: &Trace, harm: OutcomeKind) -> Vec<&Event> {
     if proof.is_empty() {
         proof.extend(events.iter().rfind(|event| event.agent == agent && suggests_effect(event)));
     }
-    if proof.len() < 2 {
+    let has_wrong_arguments = harm == OutcomeKind::FalseSuccess && run.tally().is_only_charge_unintended(harmed_task);
+    if proof.len() < 2 && !has_wrong_arguments {
         proof.extend(events.iter().rfind(|event| event.agent == agent && matches!(event.what, EventKind::Reported(_))));
     }
     proof

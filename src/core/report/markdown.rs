@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Write};
 
-use super::summary::{answered, footer_lines, outcome_label, setup_lines};
+use super::summary::{answered, footer_lines, outcome_label, setup_lines, verdict_word};
 use super::{build_string, truncated_name};
 use crate::judgement::caveat;
 use crate::model::Text;
@@ -25,10 +25,8 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
         let scenario = run.scenario();
         let fault = cell(&truncated_name(&scenario.fault.name));
         let strategy = cell(&truncated_name(&scenario.strategy.title()));
-        let verdict = match run.verdict() {
-            Verdict::ExactlyOnce => Verdict::ExactlyOnce.word().to_owned(),
-            wrong => format!("**{}**", wrong.word()),
-        };
+        let word = verdict_word(run);
+        let verdict = if word == Verdict::ExactlyOnce.word() { word.to_owned() } else { format!("**{word}**") };
         let verdict = match outcome_label(run) {
             Some(outcome) => format!("{verdict} ({outcome})"),
             None => verdict,

@@ -12,7 +12,7 @@ use super::{build_string, contract_label, thousands, truncated_name};
 use crate::model::json::unquoted_text;
 use crate::model::kind::words::outcome_words;
 use crate::model::number::{counted, exactness, percent};
-use crate::model::spec::{RunSpec, SetupDescription};
+use crate::model::spec::SetupDescription;
 use crate::model::{Strategy, Text};
 use crate::search::Chances;
 use crate::search::odds::Odds;
@@ -95,16 +95,7 @@ impl Row {
 
 /// A strategy's `key` and `verify`, as a scenario file spells them.
 fn describe_strategy(strategy: &Strategy) -> String {
-    key_and_lookup(&json!(strategy.key), strategy)
-}
-
-/// Like [`describe_strategy`], but also for hashed and pinned keys, which only a `RunSpec` can describe.
-pub fn describe_policy(spec: &RunSpec) -> String {
-    key_and_lookup(&spec.to_expanded_json()["strategy"]["key"], &spec.settings().strategy)
-}
-
-fn key_and_lookup(key: &Value, strategy: &Strategy) -> String {
-    format!("key {}, verify {}", unquoted_text(key), unquoted_text(&json!(strategy.verify)))
+    format!("key {}, verify {}", unquoted_text(&json!(strategy)["key"]), unquoted_text(&json!(strategy.verify)))
 }
 
 /// Above this error bound, a million samples are more accurate than enumeration.

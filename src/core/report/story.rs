@@ -15,7 +15,7 @@ use std::fmt::{self, Write};
 
 use super::gateway::narration_with_screen_names;
 use super::{build_string, truncated_name};
-use crate::judgement::caveat;
+use crate::judgement::{self, caveat};
 use crate::model::Time;
 use crate::model::task::Name;
 use crate::model::text::capital;
@@ -167,10 +167,9 @@ fn write_reports(out: &mut impl Write, run: &Trace, order: Order) -> fmt::Result
 fn write_verdicts(out: &mut impl Write, run: &Trace) -> fmt::Result {
     // A recording of a real client can have more tasks than its scenario lists. One verdict then covers all of them.
     let (each_task, some_task) = if run.has_more_tasks() { ("each task", "a task") } else { ("the task", "the task") };
-    let task_with_other_arguments = run.unintended_charge().map(|charge| run.task_of(charge.agent));
 
     for task in run.task_results() {
-        let has_other_arguments = task_with_other_arguments.is_some_and(|other| other.id == *task.id);
+        let has_other_arguments = run.unintended_charges().any(|charge| run.task_of(charge.agent).id == *task.id);
         let meaning = match task.verdict() {
             // A request was still in flight when the simulation stopped.
             Verdict::ExactlyOnce if caveat::late_request(run).is_some() => {
@@ -198,8 +197,8 @@ fn write_outcomes(out: &mut impl Write, run: &Trace) -> fmt::Result {
     }
 
     let effect = run.scenario().task.effect();
-    let agents = run.agent_results();
-    for (id, agent) in run.agents().zip(&agents) {
+    let agents = judgement::agent_results(run);
+    for (agent_id, agent) in run.agents().zip(&agents) {
         let Some(kind) = agent.kind else { continue };
         if agents.len() == 1 && kind == OutcomeKind::Right {
             continue;
@@ -212,7 +211,7 @@ fn write_outcomes(out: &mut impl Write, run: &Trace) -> fmt::Result {
         };
         let meaning = if kind == OutcomeKind::QuietDuplicate {
             format!("The agent reports success, so the extra {} goes unnoticed.", effect.noun)
-        } else if kind == OutcomeKind::FalseSuccess && run.tally().verdict_of(run.task_id_of(id)) != Verdict::Missing {
+        } else if kind == OutcomeKind::FalseSuccess && run.tally().is_only_charge_unintended(run.task_id_of(agent_id)) {
             format!("The agent reports success, but the {} is not the one that was intended.", effect.noun)
         } else {
             effect.substitute_nouns(kind.meaning())

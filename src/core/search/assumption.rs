@@ -35,8 +35,10 @@ use strum::{IntoStaticStr, VariantArray};
 
 use crate::model::SimDuration;
 use crate::model::contract::KeyRecording;
+use crate::model::contract::StoredOutcomes;
 use crate::model::effect::Effect;
 use crate::model::spec::RunSpec;
+use crate::model::strategy::KeySource;
 use crate::model::text::capital;
 use crate::search::fix::is_duplicate_or_false_report;
 use crate::trace::split::Interruption;
@@ -170,7 +172,7 @@ fn of_rows(spec: &RunSpec, rows: fn(&AgentProfile) -> Vec<table::AssumptionRow>)
 /// The assumptions that a simulated run contradicts, beginning with the cause of its first duplicate or false
 /// report.
 pub fn contradicted_by(run: &Trace) -> Vec<Assumption> {
-    let worst_outcome = run.worst_checking_arguments();
+    let worst_outcome = run.worst();
     // Even a client whose requests are all rejected can do harm, for example by guessing "completed".
     let assumptions = of_rows(run.spec(), table::rows_of_settings);
     let causes = cause::causes_of_harm(run, worst_outcome, &assumptions);
@@ -246,9 +248,9 @@ impl Assumption {
             // This assumption is listed only if it is already false: the service rejects all of the client's requests.
             // Any witness shows that, although a rejected request does no harm.
             AssumptionKind::RequestsAccepted => runs.next(),
-            _ => runs.find(|run| run.outcomes.iter().any(|outcome| self.is_cause_of(&run.trace, *outcome))),
+            _ => runs.find(|run| run.kinds().into_iter().any(|outcome| self.is_cause_of(run, outcome))),
         };
-        Some(run?.trace.spec().clone())
+        Some(run?.spec().clone())
     }
 
     /// Whether this assumption is among the causes of a witness's outcome. A witness can also go wrong for another
@@ -277,6 +279,22 @@ impl Assumption {
 /// services do so. No run of such a contract can break this condition, so it is not an [`Assumption`] with witnesses.
 pub fn relies_on_permanent_keys(spec: &RunSpec) -> bool {
     AgentProfile::all_in(spec).iter().any(|agent| agent.uses_keys() && agent.service.retention.is_none())
+}
+
+/// Whether an agent can send the same key again, in a retry or after a restart.
+pub(crate) fn resends_key(run: &RunSpec) -> bool {
+    run.agent_ids().any(|agent| match run.key_source_of(agent) {
+        KeySource::None | KeySource::PerAttempt | KeySource::AfterFirst => false,
+        KeySource::PerRun | KeySource::PerIntent | KeySource::Hashed => true,
+        KeySource::Pinned(pin) => !pin.sends_once(),
+    })
+}
+
+/// Whether the client relies on a service that claims a key first, and keeps it if an error follows the effect.
+pub(crate) fn relies_on_key_after_error(run: &RunSpec) -> bool {
+    let contract = &run.settings().contract;
+    let is_claimed_first = contract.recorded == KeyRecording::Before && contract.stores == StoredOutcomes::Successes;
+    contract.stores_keys() && is_claimed_first && resends_key(run)
 }
 
 /// The harm of each failed assumption: one line for the first, and one for all others.

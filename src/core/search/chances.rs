@@ -83,6 +83,11 @@ impl Chances {
         self.by_kind[kind as usize]
     }
 
+    /// The horizon that a run needs for every late message and every copy to arrive.
+    pub(super) fn longest_delay(&self) -> SimDuration {
+        self.lateness.longest().max(self.copies_apart)
+    }
+
     /// The faults with a non-zero probability, in the order of [`FaultKind::ALL`]. They are those of a lookup if
     /// `of_lookup` is set, and otherwise those of a call.
     pub fn likely(&self, of_lookup: bool) -> impl Iterator<Item = (FaultKind, f64)> {

@@ -22,17 +22,17 @@ mod text;
 
 use super::assumption;
 use super::assumption::Assumption;
-use super::assumption::witness::{JudgedRun, WitnessError};
+use super::assumption::witness::WitnessError;
 use super::bounds::{Bounds, FaultKind, Forbid};
 use super::counterexample::Counterexample;
 pub use super::extra::Trigger;
 use super::extra::ordinary::OrdinaryCoverage;
-use super::extra::priority::FailureRank;
+use super::extra::priority::{FailureRank, gravest_forbidden};
 use super::extra::{crash, exhaustion, ordinary};
 use super::fix::is_duplicate_or_false_report;
 use crate::model::spec::RunSpec;
 use crate::sim::TooManyEvents;
-use crate::trace::{OutcomeKind, Trace, Verdict};
+use crate::trace::{OutcomeKind, Trace};
 
 /// The runs that the check adds to the bounded search.
 #[derive(Clone, Debug, Default)]
@@ -50,8 +50,7 @@ pub struct ExtraRuns {
 #[derive(Clone, Debug)]
 pub(super) struct ExtraRun {
     pub(super) trigger: Trigger,
-    /// The trace, with one outcome for each agent.
-    run: JudgedRun,
+    run: Trace,
     /// If the run is a witness, the index of its assumption in [`ExtraRuns::assumptions`].
     assumption_index: Option<usize>,
 }
@@ -151,8 +150,8 @@ impl ExtraRuns {
         worst_of(self.runs.iter().filter(|extra| extra.trigger == Trigger::Exhaustion))
     }
 
-    /// Finds a run that ends in a duplicate or a false report, if `forbid` lists that outcome. Prefers a failure that
-    /// the client can prevent to a failure that only the service can prevent.
+    /// Finds a run that ends in a duplicate or a false report, if `forbid` lists that outcome. Of several, it takes the
+    /// one with the lowest [`FailureRank`].
     ///
     /// `forbid` may also list an honest report, such as "unknown". Those entries are ignored here, because no policy
     /// can succeed in a run in which every attempt fails.
@@ -162,10 +161,9 @@ impl ExtraRuns {
 }
 
 impl ExtraRun {
-    /// A run that is not a witness. It is judged by the agent's report and the number of effects. Only a witness also
-    /// checks the effect's arguments, such as the amount charged.
-    fn new(trigger: Trigger, trace: Trace) -> Self {
-        Self { trigger, run: JudgedRun::ignoring_arguments(trace), assumption_index: None }
+    /// A run that is not a witness.
+    const fn new(trigger: Trigger, run: Trace) -> Self {
+        Self { trigger, run, assumption_index: None }
     }
 }
 
@@ -178,7 +176,7 @@ impl Bounds {
 }
 
 fn worst_of<'a>(runs: impl Iterator<Item = &'a ExtraRun>) -> Option<OutcomeKind> {
-    runs.flat_map(|extra| extra.run.outcomes.iter().copied()).max()
+    runs.map(|extra| extra.run.worst()).max()
 }
 
 /// A run that fails the check.
@@ -190,44 +188,30 @@ pub struct Failure {
     pub counterexample: Counterexample,
     /// The run, including its crash or its second operation, ready to save or simulate.
     spec: RunSpec,
-    /// Whether the agent reports "completed" after one effect with the wrong arguments, such as another amount.
-    effect_has_wrong_arguments: bool,
 }
 
 impl Failure {
     /// The failing run is `base` with the counterexample's faults.
     pub(super) fn new(trigger: Trigger, counterexample: Counterexample, base: &RunSpec) -> Self {
         let spec = base.edited(|scenario| *scenario = counterexample.scenario(scenario));
-        Self { trigger, counterexample, spec, effect_has_wrong_arguments: false }
+        Self { trigger, counterexample, spec }
     }
 
     pub(super) fn rank(&self) -> FailureRank {
         FailureRank::of(self.spec.settings(), &self.counterexample.plan, self.counterexample.kind)
     }
-}
 
-impl Failure {
     /// The input of the run.
     pub const fn spec(&self) -> &RunSpec {
         &self.spec
     }
 }
 
-/// The failure of the first agent whose outcome is a forbidden duplicate or false report.
-fn failure_of(trigger: Trigger, run: &JudgedRun, forbid: &[Forbid]) -> Option<Failure> {
-    let JudgedRun { trace, outcomes } = run;
-    for (agent, &outcome) in trace.agents().zip(outcomes) {
-        if !is_duplicate_or_false_report(outcome) {
-            continue;
-        }
-        // A rule can forbid a verdict, such as any duplicate, or an outcome, such as a false success.
-        let verdict = trace.tally().verdict_of(trace.task_id_of(agent));
-        let Some(&broken_rule) = forbid.iter().find(|rule| rule.is(verdict, outcome)) else { continue };
-
-        // With exactly one effect, "completed" can be false only because that effect has the wrong arguments.
-        let effect_has_wrong_arguments = outcome == OutcomeKind::FalseSuccess && verdict == Verdict::ExactlyOnce;
-        let failure = Failure::new(trigger, Counterexample::of_run(trace, broken_rule, outcome), trace.spec());
-        return Some(Failure { effect_has_wrong_arguments, ..failure });
-    }
-    None
+/// The failure of the agent with the gravest duplicate or false report that is forbidden.
+fn failure_of(trigger: Trigger, run: &Trace, forbid: &[Forbid]) -> Option<Failure> {
+    let tally = run.tally();
+    let results = run.agents().map(|agent| tally.verdict_of(run.task_id_of(agent))).zip(run.kinds());
+    let (broken_rule, outcome) =
+        gravest_forbidden(results.filter(|(_, outcome)| is_duplicate_or_false_report(*outcome)), forbid)?;
+    Some(Failure::new(trigger, Counterexample::of_run(run, broken_rule, outcome), run.spec()))
 }

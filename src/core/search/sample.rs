@@ -75,7 +75,7 @@ const CHUNK_RUNS: u64 = 4_096;
 
 pub(super) fn sample_spec(spec: &RunSpec, chances: &Chances, runs: u64, seed: u32, stop: &AtomicBool) -> Sample {
     // Let each run last until even the slowest message can arrive.
-    let spec = spec.with_horizon_for(chances.lateness.longest());
+    let spec = spec.with_horizon_for(chances.longest_delay());
     let participants = spec.participants();
     (0..runs.div_ceil(CHUNK_RUNS))
         .into_par_iter()

@@ -139,7 +139,12 @@ impl<R: Recorder> Run<'_, R> {
         }
         // Only the lab fills in `nth` (the charge's number within its task) and `earlier` (whether the charge is known
         // only from a replay).
-        self.log_event(agent, EventKind::Committed { charge, request, key: sent.key, task, nth: None, earlier: false });
+        let is_unintended = self.participants.is_unintended(agent, sent.args);
+        let key = sent.key;
+        self.log_event(
+            agent,
+            EventKind::Committed { charge, request, key, task, nth: None, earlier: false, is_unintended },
+        );
         charge
     }
 

@@ -67,21 +67,19 @@ impl Trace {
 
     /// A clause for each task whose only charge is unintended. A duplicate fails for its count.
     fn unintended_only_charges(&self) -> Vec<String> {
-        let tally = self.tally();
         let mut clauses = Vec::new();
         for charge in self.unintended_charges() {
-            if tally.verdict_of(self.task_id_of(charge.agent)) == Verdict::ExactlyOnce {
-                let names = truncated_name(&Text::new(&self.unintended_arguments(charge).join(", ")));
-                let id = self.effect_id(charge.id);
-                clauses.push(format!("{id} differs from its task in {names}, which a retry must not change"));
-            }
+            let names = self.scenario().unintended_arguments(charge.agent, self.args_of(charge));
+            let names = truncated_name(&Text::new(&names.join(", ")));
+            let id = self.effect_id(charge.id);
+            clauses.push(format!("{id} differs from its task in {names}, which a retry must not change"));
         }
         clauses
     }
 
     /// With several agents, the clause names the worst ones: `the outcome of agent 2 on task-43 is …`.
     fn wrong_worst_outcome(&self, expect: &Expect, agents: &[AgentResult<'_>]) -> Option<String> {
-        let worst = self.worst_checking_arguments();
+        let worst = self.worst();
         if worst == expect.outcome {
             return None;
         }

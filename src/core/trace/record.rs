@@ -26,6 +26,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::event::Event;
+use super::{EventKind, Payload};
 use super::{Observed, Recorder, Trace};
 use crate::model::json::{self, Errors};
 use crate::model::participants::arguments;
@@ -119,6 +120,17 @@ impl Writer {
     }
 }
 
+/// A record does not say whether a simulated charge is unintended, because that follows from its arguments.
+fn with_intent_checked(trace: &Trace, mut event: Event) -> Event {
+    if let EventKind::Committed { request, is_unintended, .. } = &mut event.what
+        && trace.observed().is_none()
+        && let Payload::Request { args, .. } = trace.message(*request).payload
+    {
+        *is_unintended = !trace.scenario().unintended_arguments(event.agent, trace.args(args)).is_empty();
+    }
+    event
+}
+
 fn write_line(out: &mut String, line: &Line) {
     let text = serde_json::to_string(line).expect("plain fields");
     _ = writeln!(out, "{text}");
@@ -170,7 +182,7 @@ impl Reader {
             Line::Observed(observed) => trace.observe(observed),
             Line::Event(event) => {
                 EventValidator { trace }.check_event(&event)?;
-                trace.record(event);
+                trace.record(with_intent_checked(trace, event));
             }
         }
         Ok(())

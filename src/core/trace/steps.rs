@@ -187,7 +187,7 @@ impl HarnessStep {
             }
             // The harness sends only once if it knows that the service does not support keys.
             StepKind::BlocksRepeat if pin.is_some_and(PinOptions::sends_once) => {
-                format!("the harness {finds} that {id} was already sent, and {blocks} the repeat")
+                format!("the harness {finds} that {id} was already tried, and {blocks} the repeat")
             }
             StepKind::BlocksRepeat => {
                 let lifetime = pin?.key_lifetime.human();

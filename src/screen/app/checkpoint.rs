@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use super::place::PlaceOrigin;
 use super::role::WorkshopRole;
 use super::workshop::restored_quizzes;
 use super::{App, Screen};
@@ -16,11 +15,7 @@ impl App {
     pub(super) fn checkpoint(&self) -> Checkpoint {
         // If the speaker has opened a prepared answer to an audience's question, resume on the page that they left.
         let mut lesson = self.main_lesson().checkpoint();
-        for open_screen in self.places.iter() {
-            if let PlaceOrigin::PreparedAnswer { return_page } = *open_screen.origin() {
-                lesson.page = return_page;
-            }
-        }
+        lesson.page = self.places.return_page().unwrap_or(lesson.page);
 
         let rounded_seconds = self.talk.elapsed.as_secs() / TIMER_STEP_S * TIMER_STEP_S;
         Checkpoint {

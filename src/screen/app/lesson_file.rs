@@ -101,7 +101,7 @@ impl App {
     fn show_edited_lesson(&mut self, edited: LessonState) {
         self.lesson_file.restart_notice = None;
         // Undoing a jump would bring the old lesson back.
-        self.talk.page_before_jump = None;
+        self.talk.jump = None;
         let Some(changed_page) = self.lesson_or_quiz.first_changed_page(&edited) else {
             return self.lesson_or_quiz.adopt_edited(edited);
         };

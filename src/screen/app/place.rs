@@ -30,15 +30,18 @@ pub(super) struct Place {
     run_state: RunState,
     /// Cleared above a lesson page that hides the [future](super::App::shows_future), such as a question.
     pub(super) shows_future: bool,
+    /// The row on which "What if" opens over this place: the one that was selected last.
+    pub(super) what_if_row: usize,
     has_moved_summary_cursor: bool,
 }
 
 /// The parts of a place that loading a page replaces.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct PageContents {
     grid: Grid,
     playhead: Playhead,
     run_state: RunState,
+    what_if_row: usize,
     has_moved_summary_cursor: bool,
 }
 
@@ -112,6 +115,7 @@ impl Place {
             playhead: Playhead::at(clock_time),
             run_state: RunState::default(),
             shows_future: true,
+            what_if_row: 0,
             has_moved_summary_cursor: false,
         }
     }
@@ -160,6 +164,7 @@ impl Place {
             grid: self.grid.clone(),
             playhead: self.playhead.clone(),
             run_state: self.run_state.clone(),
+            what_if_row: self.what_if_row,
             has_moved_summary_cursor: self.has_moved_summary_cursor,
         }
     }
@@ -168,6 +173,7 @@ impl Place {
         self.grid = contents.grid;
         self.playhead = contents.playhead;
         self.run_state = contents.run_state;
+        self.what_if_row = contents.what_if_row;
         self.has_moved_summary_cursor = contents.has_moved_summary_cursor;
     }
 }

@@ -9,7 +9,7 @@ use retryscope_core::model::text::truncated_name;
 use retryscope_core::model::{AgentId, Strategy, Time};
 use retryscope_core::sim::details::sources;
 use retryscope_core::sim::details::topics::{Topic, by_topic};
-use retryscope_core::trace::{Key, Payload, Trace};
+use retryscope_core::trace::{Key, OutcomeKind, Payload, Trace};
 
 use super::causes::clause_to_sentence;
 use super::wording;
@@ -112,8 +112,10 @@ fn outcome(trace: &Trace) -> String {
     if let Some(reason) = trace.incomplete_outcome() {
         return clause_to_sentence(&reason);
     }
-    if let Some(caveat) = caveat::of_run(trace) {
-        return caveat.sentences(trace).join(" ");
+    if let Some(caveat) = caveat::about_count(trace) {
+        let sentences = caveat.sentences(trace).join(" ");
+        let is_false_success = trace.worst() == OutcomeKind::FalseSuccess;
+        return if is_false_success { format!("{sentences} This is a false success.") } else { sentences };
     }
     let scenario = trace.scenario();
     let effects_per_operation = trace.tally().charged_each(scenario);

@@ -34,6 +34,8 @@ pub(crate) struct ViewInput<'a> {
     pub(crate) presentation: Option<PagePresentation<'a>>,
     /// Whether the screen was opened from a slide, which has a run but does not show it.
     pub(crate) covers_slide: bool,
+    /// The chapter whose page is open, or lies below this screen. Its title stands in for a run that has no name.
+    pub(crate) chapter_title: Option<&'a str>,
     pub(crate) message: Option<&'a StatusMessage>,
     /// Whether the screen shows errors and confirmations in its caption, and not in place of the key bar.
     pub(crate) has_caption: bool,

@@ -6,12 +6,29 @@ use retryscope_core::trace::{Trace, names};
 
 use super::input::{PlaybackStatus, ViewInput};
 use crate::explain::wording;
-use crate::theme::{Appearance, Glyph};
+use crate::theme::Glyph;
 use crate::widgets::lines::truncate;
 
 /// The strategy and the fault, such as `naive retry × lost-ack`. A recorded run names its source instead of a strategy.
-pub(crate) fn run_name(appearance: Appearance, trace: &Trace) -> String {
-    format!("{} {} {}", names::client_title(trace), appearance.glyph(Glyph::Times), trace.scenario().fault.name)
+///
+/// A run that a chapter writes out without any names has only that chapter's title.
+pub(crate) fn run_name(input: &ViewInput<'_>, trace: &Trace) -> String {
+    let client = client_name(input, trace);
+    let fault = &trace.scenario().fault;
+    if chapter_title_for(input, trace).is_some() && !wording::is_named(fault) {
+        return client;
+    }
+    format!("{client} {} {}", input.appearance.glyph(Glyph::Times), fault.name)
+}
+
+/// The first half of [`run_name`].
+pub(crate) fn client_name(input: &ViewInput<'_>, trace: &Trace) -> String {
+    chapter_title_for(input, trace).map_or_else(|| names::client_title(trace), str::to_owned)
+}
+
+fn chapter_title_for<'a>(input: &ViewInput<'a>, trace: &Trace) -> Option<&'a str> {
+    let has_name = trace.observed().is_some() || trace.scenario().strategy.is_named();
+    if has_name { None } else { input.chapter_title }
 }
 
 /// The right side of the title bar: the [`contract_label`], if there is one, and the state of playback.

@@ -3,7 +3,6 @@
 use crate::keys::Direction;
 use crate::runs::grid::Cell;
 
-/// The app derives this whenever it is needed, because callers of the library can write `Player::playing`.
 #[derive(Clone, Copy)]
 pub(crate) struct PageStatus {
     pub(crate) phase: PagePhase,

@@ -116,9 +116,15 @@ fn alternatives_for(trace: &Trace, message: Option<&Message>) -> Result<Vec<Alte
     }
 }
 
-/// Whether an alternative ends with a different number of effects, or a different report, than the run.
+/// Whether an alternative ends with other effects, or a different report, than the run.
 pub(crate) fn changes_outcome(trace: &Trace, alternative: &Alternative) -> bool {
     let scenario = trace.scenario();
     let outcome = |tally: Tally| (tally.charged_each(scenario), tally.reports_per_agent(scenario));
     outcome(alternative.tally) != outcome(trace.tally())
+        || has_unintended_effect(trace, &alternative.tally) != has_unintended_effect(trace, &trace.tally())
+}
+
+/// `tally` is that of the run, or of one of its alternatives.
+pub(crate) fn has_unintended_effect(trace: &Trace, tally: &Tally) -> bool {
+    trace.agents().any(|agent| tally.is_only_charge_unintended(trace.task_id_of(agent)))
 }

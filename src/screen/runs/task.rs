@@ -302,7 +302,6 @@ impl Drop for CompleteOnDrop {
     }
 }
 
-// `Task::start` is in `tui/threads.rs`. It calls `start_with` with a spawner of threads.
 #[cfg(test)]
 mod tests {
     use std::thread;

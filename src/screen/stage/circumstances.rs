@@ -5,8 +5,8 @@
 use ratatui::text::Line;
 use retryscope_core::model::circumstance::Circumstance;
 use retryscope_core::model::text::width;
+use retryscope_core::trace::Trace;
 use retryscope_core::trace::steps::{self, StepKind};
-use retryscope_core::trace::{Trace, names};
 use retryscope_core::what_if::{has_error_after_first_effect, has_restart};
 
 use crate::explain::wording;
@@ -20,10 +20,9 @@ use crate::widgets::lines::{LineBuilder, best_fit};
 /// strategy.
 pub(crate) fn run_name(input: &ViewInput<'_>) -> String {
     if input.grid.has_only_circumstances(&input.spec().base_scenario().fault) {
-        // A simulated client is named after its strategy.
-        names::client_title(input.trace())
+        titles::client_name(input, input.trace())
     } else {
-        titles::run_name(input.appearance, input.trace())
+        titles::run_name(input, input.trace())
     }
 }
 

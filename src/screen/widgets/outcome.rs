@@ -1,7 +1,7 @@
 //! The glyph and the style of each outcome.
 //!
 //! An outcome compares the ledger with the agent's report. For example, a duplicate is *quiet* if the agent reports
-//! "completed", and otherwise *loud*. A *false success* is a report of "completed" without any effect.
+//! "completed", and otherwise *loud*. A *false success* is a report of "completed" without the intended effect.
 
 use std::fmt::Display;
 

@@ -228,7 +228,7 @@ impl<'a> Builder<'a> {
         let nth = Some(self.effects_per_task[task_index].count);
         let request = self.requests[&index];
         // `earlier` is false, because the effect was made during this trial and not before it.
-        self.record(EventKind::Committed { charge, request, key, task, nth, earlier: false });
+        self.record(EventKind::Committed { charge, request, key, task, nth, earlier: false, is_unintended: false });
     }
 
     /// Returns the task's position in `effects_per_task`.

@@ -30,6 +30,7 @@ pub enum Format {
 
 /// The status of every check, with the requests behind it.
 #[derive(Debug)]
+#[cfg_attr(test, derive(Default))]
 pub struct Report {
     pub(super) target: String,
     pub(super) findings: BTreeMap<Check, Finding>,

@@ -159,6 +159,41 @@ mod writing {
     }
 
     #[test]
+    fn a_file_to_which_an_output_is_redirected_is_continued() {
+        let export = stdout_of(["export", "--format", "mermaid"]);
+        let cases = [("/dev/stdout", "1>>"), ("/dev/stdout", "1>"), ("/dev/stderr", "2>>"), ("/dev/fd/3", "3>>")];
+        for (out, redirection) in cases {
+            let log = empty_folder("redirected").join("job.log");
+            let descriptor = &redirection[..1];
+            let script = format!(
+                "exec {redirection}\"$1\"; echo earlier >&{descriptor}; \
+                \"$0\" export --format mermaid --force --out {out}; echo later >&{descriptor}"
+            );
+
+            capture(Command::new("sh").args(["-c", &script, support::PROGRAM]).arg(&log)).assert_status(0);
+
+            let text = fs::read_to_string(&log).unwrap().replace("Written to /dev/stdout\n", "");
+            assert_eq!(text, format!("earlier\n{export}later\n"), "{out} {redirection}");
+        }
+    }
+
+    #[test]
+    fn a_command_that_is_killed_leaves_no_empty_file() {
+        let folder = empty_folder("killed");
+        let service = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}/orders", service.local_addr().unwrap());
+        let mut command = support::program();
+        command.args(["probe", &url, "--data", "{}", "--out", ".", "--scenario-out", "mine.json"]);
+        let mut probe = command.current_dir(&folder).stderr(std::process::Stdio::null()).spawn().unwrap();
+
+        let _unanswered_request = service.accept().unwrap();
+        probe.kill().unwrap();
+        probe.wait().unwrap();
+
+        assert_eq!(fs::read_dir(&folder).unwrap().count(), 0);
+    }
+
+    #[test]
     fn a_dangling_symlink_is_followed() {
         let folder = empty_folder("dangling-link");
         let link = folder.join("link.mmd");

@@ -251,7 +251,7 @@ fn a_summary_warns_as_run_does_of_a_retry_that_charges_another_amount() {
     let scenario = json!({ "strategy": { "key": "per-intent", "drift": drift }, "fault": "lost-request" });
     let path = file("other-amount", "drift.json", scenario.to_string());
     let warning = "differ from those of its task.";
-    assert_eq!(as_stated(&scenario).worst(), OutcomeKind::Right);
+    assert_eq!(as_stated(&scenario).worst(), OutcomeKind::FalseSuccess);
 
     assert_contains(&run(["run", &path]).stderr, warning);
     assert_contains(&run(["summary", &path]).stderr, warning);
@@ -328,7 +328,7 @@ fn the_help_says_which_pinned_key_to_use() {
     for command in [&["--help"][..], &["run", "--help"], &["summary", "--help"], &["explore", "--help"]] {
         assert_contains(
             &words(&run(command).stdout),
-            "pinned-intent-key: An older form without a record; use pinned-key",
+            "pinned-intent-key: The article's form, without a record; use pinned-key",
         );
     }
 }

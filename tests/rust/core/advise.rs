@@ -7,13 +7,15 @@ use retryscope::model::by_name::Preset;
 use retryscope::model::circumstance::CircumstanceKind;
 use retryscope::model::contract::{InProgress, Retention};
 use retryscope::model::spec::RunSpec;
-use retryscope::model::strategy::{Attempts, KeySource, OnExhausted, Reaction, SuccessCache, Verify};
+use retryscope::model::strategy::{Attempts, OnExhausted, Reaction, SuccessCache, Verify};
 use retryscope::model::{Contract, Fault, Scenario, SimDuration, Strategy, gallery};
 use retryscope::search::fix::{NEVER, is_unsafe};
 use retryscope::search::{Bounds, Forbid};
 use retryscope::sim::simulate;
 use retryscope::trace::{OutcomeKind, Payload};
-use retryscope_core::advise::questionnaire::all_questions;
+use retryscope_core::advise::questionnaire::{
+    all_questions, answer_index_in, answer_text_in, is_same_service, spec_with_answers,
+};
 use retryscope_core::advise::{self, Advice, Question, Remedy, default_scenario};
 use retryscope_core::report::advise as advice_report;
 use retryscope_core::report::outline::ReportLength;
@@ -89,7 +91,20 @@ fn opened(strategy: &str, fault: &str) -> App {
 fn answered(scenario: &Scenario, question: &str, answer: &str) -> Scenario {
     let asked = questions().into_iter().find(|asked| asked.id == question).expect("a question");
     let given = asked.answers.iter().find(|given| given.id == answer).expect("an answer");
-    given.apply(scenario).expect("a valid answer")
+    applied(given, scenario).expect("a valid answer")
+}
+
+/// The answer counts as a known fact, so a changed service cites no source and has no guessed retention.
+fn applied(answer: &advise::Answer, scenario: &Scenario) -> Option<Scenario> {
+    let run = spec_with_answers(&RunSpec::from_scenario(scenario.clone()), &[answer]).ok()?;
+    let mut changed = run.base_scenario().clone();
+    let is_unchanged = is_same_service(&changed.contract, &scenario.contract);
+    changed.contract.source = scenario.contract.source.clone().filter(|_| is_unchanged);
+    Some(changed)
+}
+
+fn recommended(advice: &Advice) -> Scenario {
+    advice.recommended_spec().settings().clone()
 }
 
 /// The index of the first item of the checklist that has these words.
@@ -104,13 +119,13 @@ fn every_answer_reads_back_as_given_under_every_contract() {
     for contract in effort::sampled(Contract::all(), 4) {
         for question in &all {
             for (n, answer) in question.answers.iter().enumerate() {
-                let applied = answer.apply(&default_scenario(contract.clone()));
+                let applied = applied(answer, &default_scenario(contract.clone()));
                 if (question.id.as_str(), answer.id.as_str()) == ("looks", "by-key") {
-                    assert!(applied.is_err(), "a client without a key cannot look it up");
+                    assert!(applied.is_none(), "a client without a key cannot look it up");
                     continue;
                 }
-                let scenario = applied.expect("a valid answer");
-                assert_eq!(question.given(&scenario), Some(n), "{} {} {}", contract.name, question.id, answer.id);
+                let run = RunSpec::from_scenario(applied.expect("a valid answer"));
+                assert_eq!(answer_index_in(question, &run), Some(n), "{} {} {}", contract.name, question.id, answer.id);
             }
         }
     }
@@ -121,7 +136,7 @@ fn a_preset_contract_keeps_its_name_until_an_answer_changes_it() {
     let stripe = default_scenario(Contract::preset("stripe-v1").expect("a preset"));
     assert_eq!(questions()[1].answer_text(&stripe), "24 hours");
     let other = answered(&stripe, "kept", "30d");
-    assert_eq!((other.contract.name.as_str(), other.contract.source.is_none()), ("your-service", true));
+    assert_eq!(other.contract.name.as_str(), "your-service");
     // Changing an answer and changing it back restores the name.
     let mut app = App::new(&stripe, LessonState::built_in(), Appearance::default()).expect("a short run");
     app.perform(Action::Advise);
@@ -270,7 +285,7 @@ fn lookup_by_key_is_only_recommended_if_the_service_supports_it() {
     for contract in effort::sampled(Contract::all(), 5) {
         let by_key = contract.reads.by_key;
         let advice = advise(&default_scenario(contract));
-        let fixed = advice.approximate_recommendation();
+        let fixed = recommended(&advice);
         assert!(by_key || fixed.strategy.verify != Verify::ByKey, "{}: {}", fixed.contract.name, fix_summary(&advice));
     }
 }
@@ -336,7 +351,7 @@ fn a_recommendation_works_without_faults_and_adds_no_restarts() {
         let contract = Contract::preset(contract).expect("a preset");
         let scenario = answered(&default_scenario(contract.clone()), asked, answer);
         let advice = advise(&scenario);
-        let fixed = advice.approximate_recommendation();
+        let fixed = recommended(&advice);
         let summary = fix_summary(&advice);
         let named = format!("{}, {asked}={answer}: {summary}", contract.name);
         let run = advice.recommended_spec().simulate().expect("a short run");
@@ -352,15 +367,19 @@ fn harmful_policy_behavior_is_removed() {
     for case in effort::sampled([5, 12, 19], 3) {
         let run = advise::without_fault(&gallery::cases().nth(case - 1).expect("a case").1);
         let advice = advise(&run);
-        let fixed = advice.approximate_recommendation();
+        let fixed = recommended(&advice);
         let summary = fix_summary(&advice);
         let change = [(5, "(pin the key)"), (12, "Report the saved outcome"), (19, "Drop the cache")]
             .map(|(of, change)| if of == case { change } else { "" })
             .concat();
         assert!(matches!(advice.remedy, Remedy::Policy(_)) && summary.contains(&change), "{case}: {summary}");
-        let Strategy { drift, on_timeout, memo, .. } = &fixed.strategy;
-        assert!(drift.is_none() && *on_timeout != Reaction::Completed && *memo != SuccessCache::ByArguments, "{case}");
-        assert_eq!((&fixed.others, &fixed.strategy.crash), (&run.others, &None), "{case}: {summary}");
+        let Strategy { key, on_timeout, memo, .. } = &fixed.strategy;
+        assert!(
+            key.pin_options().is_some() && *on_timeout != Reaction::Completed && *memo != SuccessCache::ByArguments,
+            "{case}"
+        );
+        let others = &advice.recommended_spec().base_scenario().others.clone();
+        assert_eq!((others, &fixed.strategy.crash), (&run.others, &None), "{case}: {summary}");
         assert!(is_safe_when_judged_again(&advice), "{case}: {summary}");
     }
 }
@@ -372,7 +391,7 @@ fn key_settings_of_a_service_without_keys_do_not_hide_the_fix() {
     let advice = advise(&scenario);
     assert!(position(&advice, "add support for idempotency keys").is_some(), "{}", fix_summary(&advice));
     assert_eq!(
-        advice.approximate_recommendation().contract.retention,
+        recommended(&advice).contract.retention,
         scenario.contract.retention,
         "the file stays true to the service"
     );
@@ -396,7 +415,7 @@ fn a_slow_service_calls_for_a_longer_timeout_or_escalation() {
     let waits = advise(&slow);
     let items = waits.ticket().checklist();
     assert!(items.iter().any(|item| item.contains("Raise the timeout to 2 min")), "{items:?}");
-    assert_eq!(waits.approximate_recommendation().strategy.verify, Verify::None, "{}", fix_summary(&waits));
+    assert_eq!(recommended(&waits).strategy.verify, Verify::None, "{}", fix_summary(&waits));
     assert_eq!(items.iter().filter(|item| item.contains("SDK")).count(), 1, "summary once: {items:?}");
     let lock = Retention::For(SimDuration::secs(30));
     let advice = advise(&Scenario { contract: Contract { lock, ..slow.contract.clone() }, ..slow });
@@ -576,8 +595,9 @@ fn saving_after_previewing_the_fix_keeps_the_original_answers() {
         app.finish_tasks();
     }
     let advice = app.advice_to_save().expect("advice");
-    let fixed = advice.approximate_recommendation().strategy;
-    assert_eq!((fixed.key, fixed.on_exhausted), (KeySource::PerIntent, OnExhausted::Escalate));
+    let fixed = recommended(&advice).strategy;
+    assert!(fixed.key.pin_options().is_some());
+    assert_eq!(fixed.on_exhausted, OnExhausted::Escalate);
     let markdown = advice_report::markdown(&advice, "retries.json");
     for part in ["- [ ] 1. Before sending, insert", "Report the saved outcome", "Your client sends no key."] {
         assert!(markdown.contains(part), "{part}\n{markdown}");
@@ -610,8 +630,14 @@ fn a_key_hashed_from_reworded_arguments_is_not_safe_and_gets_the_recipe() {
     let advice = advise(&hashed);
     assert_eq!(advice.counterexample().expect("a run").simulate().expect("a short run").ledger().len(), 2);
     let fixed = fixed_strategy(&advice);
-    assert!(fixed.key.pin_options().is_some() && advice.approximate_recommendation().strategy.drift.is_none());
-    // Any other answer about the key takes the rewording back.
+    assert!(fixed.key.pin_options().is_some());
+    // A saved file may state the same answer as a drift, which any other answer about the key takes back.
+    let drift = json!({ "fromAttempt": 2, "args": { "description": "reworded by the model" }, "keyFollows": true });
+    let saved = json!({ "strategy": { "key": "per-intent", "drift": drift }, "fault": "none" });
+    let saved = RunSpec::from_json(&saved.to_string()).expect("a valid file");
+    let question = questions().into_iter().find(|question| question.id == "client-key").expect("a question");
+    assert_eq!(answer_text_in(&question, &saved), "a hash of the model's arguments");
+    let hashed = saved.base_scenario().clone();
     for key in ["none", "per-attempt", "per-run", "per-intent"] {
         assert_eq!(answered(&hashed, "client-key", key).strategy.drift, None, "{key}");
     }
@@ -667,7 +693,7 @@ fn every_command_that_recommends_a_fix_leads_to_the_starter() {
 fn combinations(start: Scenario, ids: &[&str]) -> Vec<Scenario> {
     let asked = questions().into_iter().filter(|question| ids.contains(&question.id.as_str()));
     asked.fold(vec![start], |scenarios, question| {
-        let answers = |scenario| question.answers.iter().filter_map(move |answer| answer.apply(scenario).ok());
+        let answers = |scenario| question.answers.iter().filter_map(move |answer| applied(answer, scenario));
         scenarios.iter().flat_map(answers).collect()
     })
 }
@@ -800,7 +826,7 @@ fn a_correct_client_keeps_its_key_and_its_retries_if_keys_expire_early() {
     let lines = advice.ticket().fix_lines("- ");
     assert!(lines[1] == "Change the client (pin the key):" && lines[4].contains("under 28 minutes old"), "{lines:?}");
     assert!(lines.iter().any(|line| line.contains("keep keys for at least 2 hours")), "{lines:?}");
-    assert_eq!(advice.approximate_recommendation().strategy.max_attempts.get(), 3);
+    assert_eq!(recommended(&advice).strategy.max_attempts.get(), 3);
 }
 
 fn explored(name: &str, scenario: &serde_json::Value, options: &[&str]) -> (String, String, Option<i32>) {

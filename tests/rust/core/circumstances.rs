@@ -217,12 +217,10 @@ fn a_scenario_keeps_its_key_and_its_circumstances() {
 }
 
 #[test]
-fn only_a_plain_scenario_gets_a_drift_for_a_hash() {
+fn a_hashed_key_needs_no_drift() {
     let hashed = spec(&json!({ "strategy": { "key": "hashed" }, "fault": "lost-ack", "whatIf": ["model-rewords"] }));
     assert_eq!(hashed.settings().strategy.drift, None);
-    let released = RunSpec::from_scenario(hashed.approximation());
-    assert!(released.is_bare_scenario() && released.settings().strategy.hashes_arguments());
-    assert_eq!(released.simulate().unwrap().ledger().len(), 2);
+    assert_eq!(hashed.simulate().unwrap().ledger().len(), 2);
 }
 
 #[test]

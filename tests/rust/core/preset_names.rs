@@ -94,10 +94,13 @@ fn explore_and_odds_use_the_presets_own_key() {
 }
 
 #[test]
-fn a_summary_has_them_only_if_they_are_named() {
+fn a_summary_has_them_if_they_are_named_and_last_of_all() {
     assert_eq!(summarised("pinned-key,hashed-key"), ["pinned-key", "hashed-key"]);
     assert_eq!(summarised("hashed-key,naive-retry"), ["hashed-key", "naive-retry"]);
-    assert_eq!(summarised("all"), Strategy::plain_presets().map(Strategy::name).collect::<Vec<_>>());
+    assert_eq!(
+        summarised("all"),
+        Strategy::plain_presets().map(Strategy::name).chain(["pinned-key", "hashed-key"]).collect::<Vec<_>>()
+    );
     assert_eq!(Strategy::plain_presets().count(), 16);
 }
 

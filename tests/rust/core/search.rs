@@ -387,7 +387,9 @@ fn counterexamples_reproduce_and_are_minimal() {
                     }
                     let trace = simulate(&less).unwrap();
                     let verdict = trace.tally().verdict();
-                    assert!(!forbid.is(verdict, trace.worst()), "{forbid:?} without fault {n}: {written}");
+                    // A false success is shown before an honest report of a missing charge, even with more faults.
+                    let is_milder = smallest.kind == OutcomeKind::FalseSuccess && trace.worst() < smallest.kind;
+                    assert!(is_milder || !forbid.is(verdict, trace.worst()), "{forbid:?} without fault {n}: {written}");
                 }
             }
         }

@@ -4,7 +4,7 @@ use crate::probe::run::{COUNT, DATA, OPTIONAL, in_parallel, probe, quick_cases, 
 use crate::probe::service::{Quirk, Service};
 use crate::support::effort::{is_thorough, sampled};
 
-const DEFAULT_CHECKS: &str = "replay concurrent disconnect new-key volatile-headers missing-key reordered-json history";
+const DEFAULT_CHECKS: &str = "replay concurrent disconnect new-key volatile-headers reordered-json history";
 
 #[test]
 fn a_correct_service_passes_every_run() {
@@ -174,8 +174,8 @@ fn a_used_up_quota_is_named_and_finished_checks_keep_their_results() {
     let cases = [
         Case { writes: 7, status: 429, passed: "replay new-key" },
         // Only the final test of the count is refused.
-        Case { writes: 11, status: 429, passed: "replay new-key volatile-headers missing-key" },
-        Case { writes: 11, status: 503, passed: "replay new-key volatile-headers missing-key" },
+        Case { writes: 11, status: 429, passed: "replay new-key volatile-headers" },
+        Case { writes: 11, status: 503, passed: "replay new-key volatile-headers" },
         Case { writes: 6, status: 429, passed: "replay new-key" },
         Case { writes: 4, status: 429, passed: "replay" },
     ];

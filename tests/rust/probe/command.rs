@@ -147,7 +147,7 @@ fn explore_judges_a_policy_against_the_measured_contract() {
         (Quirk::WaitsForLock, "inProgress", "wait", 0),
         (Quirk::RefusesRepeats, "repeat", "conflict", 0),
         (Quirk::IgnoresBody, "mismatch", "answer", 0),
-        (Quirk::StuckOnError, "recorded", "before", 0),
+        (Quirk::StuckOnError, "recorded", "before", 2),
         (Quirk::NoLock, "inProgress", "both-run", 1),
         (Quirk::KeysInMemory, "recorded", "after", 1),
         (Quirk::ShortRetention, "retention", "4s", 1),

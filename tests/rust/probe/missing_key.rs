@@ -37,9 +37,10 @@ fn only_a_service_that_writes_both_requests_passes() {
 
 #[test]
 fn without_a_second_valid_body_the_report_says_what_was_not_tested() {
-    for other_data in [&[][..], &[r#"--other-data={"item":7}"#]] {
+    for (other_data, words) in [(&[][..], "needs --other-data"), (&[r#"--other-data={"item":7}"#], "not tested")] {
         let run = probe(&Service::start(&[SharesEmptyKey, IgnoresBody]), &[DATA, other_data, SKIP]);
         let check = run.check("missing-key");
-        assert!(run.code == 0 && check["summary"].to_string().contains("not tested"), "{check}");
+        assert!(run.code == 0 && check["summary"].to_string().contains(words), "{check}");
+        assert_eq!(check["status"] == "skipped", other_data.is_empty(), "{check}");
     }
 }

@@ -2,6 +2,7 @@
 
 use retryscope::model::contract::Retention;
 use retryscope::model::spec::RunSpec;
+use retryscope::model::strategy::{Attempts, OnExhausted};
 use retryscope::model::{Scenario, SimDuration};
 use retryscope::search::map::PARAMETERS;
 use retryscope::sim::simulate;
@@ -55,15 +56,23 @@ fn only_a_change_beyond_wording_is_a_caveat() {
         (json!({ "customer": "ACME" }), false),
         (json!({ "description": "Bill for March" }), false),
     ] {
-        assert_eq!(caveat_of(&changed(&args)).is_some(), is_caveat, "{args}");
+        let run = simulate(&changed(&args)).expect("a short run");
+        assert_eq!(caveat::about_count(&run).is_some(), is_caveat, "{args}");
     }
 }
 
 #[test]
 fn no_screen_calls_a_run_with_a_caveat_right() {
-    for (run, sentence, labels) in [
-        (late_copy("pinned-intent-key", "25h"), "Set \"horizon\": \"25h\"", ["still in flight", "not final"]),
-        (changed(&json!({ "amountCents": 9_900 })), "the ledger holds acme $99.00", ["not the one", "differs"]),
+    let other_amount = changed(&json!({ "amountCents": 9_900 }));
+    let mut escalated = other_amount.clone();
+    escalated.strategy.max_attempts = Attempts::new(2);
+    escalated.strategy.on_exhausted = OnExhausted::Escalate;
+    let two_losses = json!([{ "call": 1, "request": "lose" }, { "call": 2, "response": "lose" }]);
+    escalated.fault = scenario(&json!({ "strategy": "naive-retry", "fault": two_losses })).fault;
+    for (run, sentence, labels, is_judged) in [
+        (late_copy("pinned-intent-key", "25h"), "Set \"horizon\": \"25h\"", ["still in flight", "not final"], false),
+        (escalated, "the ledger holds acme $99.00", ["not the one", "differs"], false),
+        (other_amount, "the ledger holds acme $99.00", ["not the one", "not as asked"], true),
     ] {
         let mut app = at_end(&run);
         for keys in ["", "w", "Esc d"] {
@@ -77,7 +86,8 @@ fn no_screen_calls_a_run_with_a_caveat_right() {
         }
         let mut app = at_end(&run);
         press(&mut app, "c");
-        assert!(text(&paint(&app, (200, 55))).contains("? 1 charge: "), "{}", screen(&app));
+        assert_eq!(text(&paint(&app, (200, 55))).contains("? 1 charge: "), !is_judged, "{}", screen(&app));
+        assert!(!screen(&app).contains("with exactly one charge") || !is_judged, "{}", screen(&app));
     }
 }
 

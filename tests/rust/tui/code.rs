@@ -157,7 +157,7 @@ fn the_code_of_a_pinned_key_gives_the_answers_of_the_quiz() {
 fn the_code_of_a_pinned_key_names_each_reason_to_stop() {
     for (options, stop) in [
         (r#""material": ["amountCents", "customer"]"#, "if amount changed or key too old: break"),
-        (r#""material": ["customer"], "keyLifetime": "0s""#, "if customer changed or already sent: break"),
+        (r#""material": ["customer"], "keyLifetime": "0s""#, "if customer changed or already tried: break"),
         (r#""material": []"#, "if key too old: break"),
         (r#""maxAttempts": 2"#, "if args changed or key too old: break"),
         (r#""material": [], "onExhausted": "completed""#, r#"if key too old: return "unknown: escalate""#),

@@ -94,6 +94,8 @@ fn esc_returns_to_every_place_from_every_entry_of_the_menu() {
         // The map has a run for each cell.
         app.set_terminal_size(Size::new(48, 16));
         press(&mut app, keys);
+        // The menu ends the offer to undo a jump, which changes the hints.
+        press_unchecked(&mut app, "m Esc");
         let before = settled(&mut app);
         let entries = MENU.iter().enumerate().filter(|(_, entry)| !exceptions.contains(entry));
         for (row, entry) in staggered(entries, 11, round) {

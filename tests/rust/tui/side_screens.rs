@@ -152,7 +152,7 @@ fn every_row_of_what_if_describes_the_runs_beside_it() {
     each_run_of_lesson(|app| {
         let page_number = app.lesson_state().page_number_and_count().0;
         for (index, question) in staggered(WhatIfQuestion::ALL.iter().enumerate(), 12, page_number) {
-            press_unchecked(app, &format!("x {}", "↓ ".repeat(index)));
+            press_unchecked(app, &format!("x 1 {}", "↓ ".repeat(index)));
 
             assert_answer_agrees(app, *question);
             assert_credits_are_earned(app);

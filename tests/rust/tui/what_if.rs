@@ -10,11 +10,14 @@ pub(super) mod reasons;
 
 use retryscope_screen::app::App;
 
-use crate::tui::paint::press;
+use crate::tui::paint::{press, press_unchecked};
 
 /// Opens the list and selects a question by its number, from 1 to 12.
 fn select(app: &mut App, number: usize) {
-    press(app, &format!("x {}", "↓ ".repeat(number - 1)));
+    // The list opens on the row that was selected last.
+    press(app, "x");
+    press_unchecked(app, "1");
+    press(app, &"↓ ".repeat(number - 1));
 }
 
 /// Opens the run of a question on the stage.

@@ -12,9 +12,9 @@ use crate::model::SimDuration;
 use crate::model::number::counted;
 use crate::model::spec::{PinOptions, RunSpec};
 use crate::recipe::fix::client::ClientChange;
-use crate::recipe::fix::resends_key;
 use crate::recipe::lifetime;
 use crate::recipe::vendor::{Vendor, is_retention_guessed};
+use crate::search::assumption::resends_key;
 
 static TEMPLATES: LazyLock<Templates> = LazyLock::new(|| {
     serde_json::from_str(include_str!("../../assets/procedures.json")).expect("the procedures are read in a test")

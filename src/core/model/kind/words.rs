@@ -70,11 +70,11 @@ pub const fn outcome_words(kind: OutcomeKind) -> OutcomeWords {
         },
         OutcomeKind::FalseSuccess => OutcomeWords {
             term: "false success",
-            meaning: "No charge, but the agent reports success.",
-            short_meaning: "not done, reported completed",
+            meaning: "The intended charge is missing, but the agent reports success.",
+            short_meaning: "not as asked, reported completed",
             label: "FALSE SUCCESS",
-            short_label: "MISSING",
-            verb_phrase: "report \"completed\" although nothing took effect",
+            short_label: "WRONG",
+            verb_phrase: "report \"completed\" although the intended effect is missing",
             noun_phrase: "a false \"completed\"",
         },
         OutcomeKind::QuietDuplicate => OutcomeWords {

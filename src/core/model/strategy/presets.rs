@@ -1,7 +1,7 @@
 //! Loads the built-in strategies of `strategies.json`.
 //!
 //! An entry is a strategy as a user writes it. It may also have a `title`, which screens show in place of its name.
-//! For example, `pinned-intent-key` is the older form of `pinned-key`, and has the title "pinned key".
+//! For example, `pinned-intent-key` is the article's form of `pinned-key`, and has the title "pinned key".
 
 use std::sync::LazyLock;
 
@@ -57,7 +57,7 @@ pub(super) fn built_in(name: &str) -> &'static Strategy {
 }
 
 impl Strategy {
-    /// The presets that `all` selects: every one but `pinned-key` and `hashed-key`.
+    /// The presets that the screens list: every one but `pinned-key` and `hashed-key`.
     pub fn plain_presets<'a>() -> impl Iterator<Item = &'a Self> {
         Self::known().iter().filter(|preset| preset.key.is_plain())
     }

@@ -19,11 +19,12 @@ pub(crate) use text::listed_material_arguments;
 
 use super::client::{self, ClientChange};
 use super::lease::correcting_lease;
-use super::send_once::{SendOnceReason, resends_key};
+use super::send_once::SendOnceReason;
 use super::service::{self, ServiceChange};
 use super::trial::{FixStep, ends_no_worse_than, is_corrected_by, with_fix, without};
 use crate::model::spec::{PinOptions, RunSpec};
 use crate::recipe::lifetime;
+use crate::search::assumption::resends_key;
 use crate::trace::OutcomeKind;
 
 /// Everything that has to change in a file's client, queue and service.

@@ -18,10 +18,11 @@ mod change;
 
 use super::guess::GuessedReportFix;
 use super::person;
-use super::send_once::{SendOnceReason, resends_key};
+use super::send_once::SendOnceReason;
 use crate::model::spec::{PinOptions, RunSpec};
 use crate::model::{SimDuration, Time};
 use crate::recipe::lifetime;
+use crate::search::assumption::resends_key;
 pub(super) use apply::allow_resends;
 pub(crate) use change::ClientChange;
 

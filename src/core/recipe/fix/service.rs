@@ -4,7 +4,7 @@
 //! For example, `HonourKeys` sets `keys` to `stored`, and says "The service must honour idempotency keys."
 
 use super::client::{allow_resends, sends_stable_keys};
-use super::{resends_key, with_client_following_recipe};
+use super::with_client_following_recipe;
 use crate::judgement::caveat;
 use crate::model::circumstance::Circumstance;
 use crate::model::contract::{InProgress, KeyRecording, Keys, Repeat, Retention, UnfinishedKey};
@@ -12,6 +12,7 @@ use crate::model::spec::{PinOptions, RunSpec};
 use crate::model::strategy::{Jitter, Reaction};
 use crate::model::{Contract, FaultPlan, Scenario, SimDuration, Time};
 use crate::recipe::vendor::is_retention_guessed;
+use crate::search::assumption::resends_key;
 use crate::search::extra::ordinary::slow_processing_time;
 use crate::trace::OutcomeKind;
 

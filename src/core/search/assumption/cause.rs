@@ -9,7 +9,6 @@
 
 mod enforce;
 
-use super::witness::JudgedRun;
 use super::{Assumption, AssumptionKind, is_duplicate};
 use crate::model::SimDuration;
 use crate::model::spec::RunSpec;
@@ -152,8 +151,7 @@ impl<'a> Resimulation<'a> {
             let is_unexplained = |duplicate| blamed_by_origin(duplicate, self.assumptions).is_empty();
             duplicate::all_in(&run).into_iter().any(is_unexplained)
         } else {
-            // Check the effect's arguments too: "completed" is a false report if the wrong amount was charged.
-            JudgedRun::checking_arguments(run).outcomes.contains(&self.harm)
+            run.kinds().contains(&self.harm)
         }
     }
 }

@@ -18,7 +18,7 @@ use crate::search::extra::exhaustion::MessageCount;
 use crate::search::extra::{Trigger, with_fault_plan};
 use crate::search::fix::is_duplicate_or_false_report;
 use crate::sim::TooManyEvents;
-use crate::trace::{OutcomeKind, Trace};
+use crate::trace::Trace;
 
 /// The most lookups that a witness loses.
 const LOOKUPS_MAX: u32 = 3;
@@ -175,7 +175,7 @@ impl Witness {
         mut self,
         bounds: &Bounds,
         checked_spec: &RunSpec,
-    ) -> Result<JudgedRun, WitnessError> {
+    ) -> Result<Trace, WitnessError> {
         let has_copy = self.plan.calls.iter().any(|fault| matches!(fault.request, RequestDelivery::Copied { .. }));
         let needs_excluded_copy = has_copy && !bounds.kinds.contains(&FaultKind::Copied);
         if !self.affects_verdict || needs_excluded_copy {
@@ -189,7 +189,7 @@ impl Witness {
 
     /// Runs it with its full delays, and extends the simulation so that every late message arrives. `None` if it is
     /// not a valid run, or has too many events.
-    pub(super) fn run_ignoring_search_limits(mut self) -> Option<JudgedRun> {
+    pub(super) fn run_ignoring_search_limits(mut self) -> Option<Trace> {
         let longest = self.delays_mut().map(|delay| *delay).max().unwrap_or_default();
         let settings = self.spec.settings();
         self.spec = self.spec.with_horizon_for(capped_to_max_duration(longest + settings.network.latency));
@@ -205,60 +205,29 @@ impl Witness {
         })
     }
 
-    fn run(self) -> Result<JudgedRun, WitnessError> {
+    fn run(self) -> Result<Trace, WitnessError> {
         // A witness may add a rewording to any policy, but not every kind of key allows one.
         let is_invalid = self.spec.rewording().is_some() && self.spec.check().is_err();
         if is_invalid {
             return Err(WitnessError::InvalidScenario);
         }
 
-        // An effect with the wrong arguments, such as another amount, counts as harm too.
-        let run = JudgedRun::checking_arguments(with_fault_plan(&self.spec, self.plan).simulate()?);
+        let run = with_fault_plan(&self.spec, self.plan).simulate()?;
         // A run that does harm may be shown to the user, so drop its faults on calls that were never made.
-        if run.does_harm() { Ok(without_unused_faults(&run.trace)?) } else { Ok(run) }
+        if is_duplicate_or_false_report(run.worst()) { Ok(without_unused_faults(&run)?) } else { Ok(run) }
     }
 }
 
 /// Whether the agent causes no effect even if nothing fails, as when it omits a key that the service requires.
 pub(super) fn has_no_effect_without_faults(profile: &AgentProfile) -> bool {
-    Witness::of_profile(profile).run_ignoring_search_limits().is_some_and(|run| run.has_no_effect())
+    Witness::of_profile(profile).run_ignoring_search_limits().is_some_and(|run| run.tally().charges == 0)
 }
 
-fn without_unused_faults(run: &Trace) -> Result<JudgedRun, TooManyEvents> {
+fn without_unused_faults(run: &Trace) -> Result<Trace, TooManyEvents> {
     let sent = MessageCount::of(run);
     let shortened = run.spec().edited(|scenario| {
         scenario.fault.plan.calls.retain(|fault| fault.call.get() <= sent.calls);
         scenario.fault.plan.lookups.retain(|fault| fault.lookup.get() <= sent.lookups);
     });
-    shortened.simulate().map(JudgedRun::checking_arguments)
-}
-
-/// A simulated run of the check.
-#[derive(Clone, Debug)]
-pub(in crate::search) struct JudgedRun {
-    pub(in crate::search) trace: Trace,
-    /// The outcome of each agent.
-    pub(in crate::search) outcomes: Vec<OutcomeKind>,
-}
-
-impl JudgedRun {
-    /// Judges each agent by its report and the number of effects, whatever their arguments.
-    pub(in crate::search) fn ignoring_arguments(trace: Trace) -> Self {
-        Self { outcomes: trace.kinds(), trace }
-    }
-
-    /// Like [`Self::ignoring_arguments`], but "completed" is a false success if effect and task differ in more than
-    /// wording. For example, the only charge is for $59.00, but the task was to charge $49.00.
-    pub(in crate::search) fn checking_arguments(trace: Trace) -> Self {
-        Self { outcomes: trace.kinds_checking_arguments(), trace }
-    }
-
-    /// Whether any agent has caused a duplicate or made a false report.
-    pub(in crate::search) fn does_harm(&self) -> bool {
-        self.outcomes.iter().copied().any(is_duplicate_or_false_report)
-    }
-
-    pub(in crate::search) fn has_no_effect(&self) -> bool {
-        self.trace.tally().charges == 0
-    }
+    shortened.simulate()
 }

@@ -8,7 +8,7 @@ use crate::model::number::{counted, thousands};
 use crate::model::{Scenario, Time};
 use crate::search::bounds::{Bounds, Forbid};
 use crate::search::counterexample::{Counterexample, settled_at};
-use crate::search::extra::priority::FailureRank;
+use crate::search::extra::priority::{FailureRank, gravest_forbidden};
 use crate::search::walk::{NodeResult, PlanNode, PlanWalk};
 use crate::trace::{OutcomeKind, Tally, Verdict};
 
@@ -32,8 +32,8 @@ pub struct Findings {
     pub forbidden: u64,
     /// The best counterexample to show. These rules choose it, in order:
     ///
-    /// 1. Prefer harm that the client can prevent, for example by pinning its key.
-    /// 2. Prefer any other harm to a false "failed".
+    /// 1. Prefer a duplicate or a false success to a false "failed".
+    /// 2. Prefer harm that the client can prevent, for example by pinning its key.
     /// 3. Prefer fewer faults.
     /// 4. Prefer the run that ends first.
     pub smallest: Option<Counterexample>,
@@ -54,12 +54,16 @@ impl Findings {
         let missing_outcomes: Vec<&str> =
             OutcomeKind::ALL.iter().filter(|kind| self.missing.of(**kind) > 0).map(|kind| kind.words()).collect();
         let false_failures = self.counts.of(OutcomeKind::FalseFailure);
+        let unintended = self.counts.of(OutcomeKind::FalseSuccess) - self.missing.of(OutcomeKind::FalseSuccess);
 
         let mut parts = vec![counted(self.duplicates, "duplicate")];
         if missing_outcomes.is_empty() {
             parts.push(format!("{missing} missing"));
         } else {
             parts.push(format!("{missing} missing (counted as {})", missing_outcomes.join(" and ")));
+        }
+        if unintended > 0 {
+            parts.push(format!("{} with other arguments (counted as false success)", thousands(unintended)));
         }
         if false_failures > 0 {
             parts.push(counted(false_failures, "false failure"));
@@ -93,16 +97,13 @@ impl Findings {
             self.duplicates += 1;
         }
 
-        // A plan counts once, for the first agent whose outcome is forbidden.
-        for (verdict, kind) in verdicts().zip(tally.kinds(participants)) {
-            let Some(&broken_rule) = forbid.iter().find(|rule| rule.is(verdict, kind)) else { continue };
-            self.forbidden += 1;
-            let ends_at = settled_at(&walk.node_events);
-            if self.is_new_smallest(participants.scenario, &node.plan, kind, ends_at) {
-                self.smallest =
-                    Some(Counterexample { plan: node.plan.clone(), at: ends_at, forbidden: broken_rule, kind });
-            }
-            break;
+        let Some((broken_rule, kind)) = gravest_forbidden(verdicts().zip(tally.kinds(participants)), forbid) else {
+            return;
+        };
+        self.forbidden += 1;
+        let ends_at = settled_at(&walk.node_events);
+        if self.is_new_smallest(participants.scenario, &node.plan, kind, ends_at) {
+            self.smallest = Some(Counterexample { plan: node.plan.clone(), at: ends_at, forbidden: broken_rule, kind });
         }
     }
 

@@ -1,33 +1,58 @@
 //! Which of several failing runs to show.
 //!
-//! A failure that the client can prevent comes first. For example, suppose that the network delivers a request twice to
-//! a service that takes no keys. Every client would charge twice, so that run says nothing about the user's client.
+//! The gravest harm comes first. In a tie, a failure that the client can prevent wins. For example, if the network
+//! delivers a request twice to a service without keys, every client charges twice, so that run says little.
 
 use crate::model::fault::{CallFault, MessageDelivery, RequestDelivery, ServiceOutcome};
 use crate::model::{Contract, FaultPlan, Scenario, SimDuration};
-use crate::trace::OutcomeKind;
+use crate::search::bounds::Forbid;
+use crate::trace::{OutcomeKind, Verdict};
+
+/// From the gravest to the mildest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::search) enum Harm {
+    DuplicateOrFalseSuccess,
+    FalseFailure,
+    /// The user has forbidden an honest report.
+    None,
+}
+
+impl Harm {
+    const fn of(kind: OutcomeKind) -> Self {
+        match kind {
+            OutcomeKind::QuietDuplicate | OutcomeKind::LoudDuplicate | OutcomeKind::FalseSuccess => {
+                Self::DuplicateOrFalseSuccess
+            }
+            OutcomeKind::FalseFailure => Self::FalseFailure,
+            OutcomeKind::Right | OutcomeKind::HonestUnknown | OutcomeKind::HonestFailure => Self::None,
+        }
+    }
+}
 
 /// The failure with the lowest rank is shown: the fields are compared in order, and `false` comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::search) struct FailureRank {
-    needs_service_change: bool,
-    /// Reporting "failed" despite a charge is minor, compared with a duplicate or a false report of "completed".
-    is_minor: bool,
+    pub(in crate::search) harm: Harm,
+    pub(in crate::search) needs_service_change: bool,
 }
 
 impl FailureRank {
+    pub(in crate::search) const LOWEST: Self =
+        Self { harm: Harm::DuplicateOrFalseSuccess, needs_service_change: false };
+
     pub(in crate::search) fn of(settings: &Scenario, plan: &FaultPlan, kind: OutcomeKind) -> Self {
-        Self { needs_service_change: needs_service_change(settings, plan), is_minor: kind == OutcomeKind::FalseFailure }
+        Self { harm: Harm::of(kind), needs_service_change: needs_service_change(settings, plan) }
     }
+}
 
-    pub(in crate::search) const fn needs_service_change(self) -> bool {
-        self.needs_service_change
-    }
-
-    /// Whether no failure ranks before this one.
-    pub(in crate::search) const fn is_lowest(self) -> bool {
-        !self.needs_service_change && !self.is_minor
-    }
+/// Of the results of a run's agents, the gravest that is forbidden, with the rule that forbids it.
+pub(in crate::search) fn gravest_forbidden(
+    results: impl Iterator<Item = (Verdict, OutcomeKind)>,
+    forbid: &[Forbid],
+) -> Option<(Forbid, OutcomeKind)> {
+    let broken =
+        results.filter_map(|(verdict, kind)| Some((*forbid.iter().find(|rule| rule.is(verdict, kind))?, kind)));
+    broken.min_by_key(|(_, kind)| Harm::of(*kind))
 }
 
 /// Whether only a change to the service can make this run safe, because even a pinned key does not help. A pinned key

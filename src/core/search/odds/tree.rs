@@ -37,7 +37,7 @@ pub(super) enum Enumeration {
 
 pub(super) fn enumerate_runs(spec: &RunSpec, chances: &Chances, prune_below: f64, stop: &AtomicBool) -> Enumeration {
     // Let each run last until even the slowest message can arrive.
-    let spec = spec.with_horizon_for(chances.lateness.longest());
+    let spec = spec.with_horizon_for(chances.longest_delay());
     let participants = spec.participants();
     let mut tree = Tree {
         participants: &participants,

@@ -17,7 +17,6 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use super::{ExtraRun, ExtraRuns, Failure, Trigger, failure_of};
 use crate::model::spec::RunSpec;
 use crate::model::{FaultPlan, Scenario};
-use crate::search::assumption::witness::JudgedRun;
 use crate::search::bounds::{Bounds, Forbid};
 use crate::search::extra::priority::FailureRank;
 use crate::search::extra::{exhaustion, with_fault_plan};
@@ -30,8 +29,6 @@ pub(crate) fn check(spec: &RunSpec, bounds: &Bounds, stop: &AtomicBool, progress
         progress.fetch_add(1, Ordering::Relaxed);
         stop.load(Ordering::Relaxed)
     };
-    // Of several failures, the user is shown the one with the lowest rank. The ranking prefers a failure that the
-    // client can prevent. After that, it prefers a duplicate or a false "completed" to a false "failed".
     let rank_failure = |plan: &FaultPlan, outcome| FailureRank::of(spec.settings(), plan, outcome);
 
     let mut result = fix::run_ranked_plans(
@@ -75,10 +72,10 @@ impl ExtraRuns {
     ) {
         let mut example_rank = result.example_failure().map(|(plan, kind)| FailureRank::of(settings, plan, *kind));
         for ExtraRun { run, .. } in &self.runs {
-            let scenario = run.trace.scenario();
+            let scenario = run.scenario();
             let plan = &scenario.fault.plan;
 
-            for outcome in run.outcomes.iter().copied().filter(|outcome| is_forbidden(*outcome)) {
+            for outcome in run.kinds().into_iter().filter(|outcome| is_forbidden(*outcome)) {
                 let rank = FailureRank::of(scenario, plan, outcome);
                 if example_rank.is_none_or(|lowest| rank < lowest) {
                     example_rank = Some(rank);
@@ -96,22 +93,22 @@ impl ExtraRuns {
         is_forbidden: fn(OutcomeKind) -> bool,
     ) {
         for ExtraRun { trigger, run, .. } in &self.runs {
-            let plan = &run.trace.scenario().fault.plan;
+            let plan = &run.scenario().fault.plan;
             if *trigger != Trigger::Exhaustion || is_counted_by_search(plan, bounds) {
                 continue;
             }
 
-            let calls = exhaustion::MessageCount::of(&run.trace).calls;
-            let run_has_outcome = |outcome| run.outcomes.contains(&outcome);
-            result.count_plan(calls, run_has_outcome);
-            if run.outcomes.iter().copied().any(is_forbidden) {
+            let calls = exhaustion::MessageCount::of(run).calls;
+            let outcomes = run.kinds();
+            result.count_plan(calls, |outcome| outcomes.contains(&outcome));
+            if outcomes.into_iter().any(is_forbidden) {
                 result.count_failing_plan();
             }
         }
     }
 
     fn has_plan(&self, plan: &FaultPlan) -> bool {
-        self.runs.iter().any(|extra| extra.run.trace.scenario().fault.plan == *plan)
+        self.runs.iter().any(|extra| extra.run.scenario().fault.plan == *plan)
     }
 }
 
@@ -136,8 +133,7 @@ pub(crate) fn rebuild_failure(spec: &RunSpec, bounds: &Bounds, result: &SweepRes
     let (plan, stored_outcome) = result.example_failure()?;
     let extra_runs = LazyCell::new(|| ExtraRuns::of_spec(spec, bounds));
 
-    // Judge the run as the search did: count the charges, and do not check details such as their amounts.
-    let run = JudgedRun::ignoring_arguments(with_fault_plan(spec, plan.clone()).simulate().ok()?);
+    let run = with_fault_plan(spec, plan.clone()).simulate().ok()?;
 
     // A failure's `Trigger` says which part of the check found it, but the result has not stored that. Here it matters
     // for the wording: `Faults` lists every fault, whereas `Exhaustion` abridges them to "…; the same up to call 9".

@@ -13,14 +13,19 @@ use crate::search::counterexample::Counterexample;
 use crate::search::culprit::CulpritSetting;
 use crate::search::extra::crash;
 use crate::search::extra::exhaustion::{MessageCount, describe_abridged};
+use crate::trace::OutcomeKind;
 
 /// The harm of a failing run, as the end of the sentence "It can …".
 pub fn describe_harm(failure: &Failure) -> &'static str {
-    // For example, the customer is charged only once, but $99 instead of $49.
-    if failure.effect_has_wrong_arguments {
-        return "take effect with other arguments than intended, and report \"completed\"";
+    let kind = failure.counterexample.kind;
+    if kind != OutcomeKind::FalseSuccess {
+        return words::outcome_words(kind).verb_phrase;
     }
-    words::outcome_words(failure.counterexample.kind).verb_phrase
+    if failure.spec.simulate().is_ok_and(|run| run.unintended_success().is_some()) {
+        "take effect with other arguments than intended, and report \"completed\""
+    } else {
+        "report \"completed\" although nothing took effect"
+    }
 }
 
 /// What to save for a crash, as JSON that the user will paste into `file`. It leaves the results of that file's own run

@@ -158,7 +158,8 @@ impl Recorder for LiveRecorder {
         }
 
         match &mut event.what {
-            EventKind::Committed { charge, key, task, nth, earlier, .. } => {
+            EventKind::Committed { charge, key, task, nth, earlier, is_unintended, .. } => {
+                *is_unintended = false;
                 *task = self.task;
                 *earlier = self.is_earlier_charge;
                 *nth = Some(self.count_charge());

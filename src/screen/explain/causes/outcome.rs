@@ -39,7 +39,7 @@ impl RunHistory<'_> {
             let count = trace.scenario().task.effect().counted(self.snapshot.charged());
             return Explanation::without_causes(format!("The ledger holds {count}, and no report was observed."));
         }
-        if let Some(caveat) = caveat::of_run(trace) {
+        if let Some(caveat) = caveat::about_count(trace) {
             let [headline, detail] = caveat.sentences(trace);
             return Explanation { headline, detail, causes: Vec::new() };
         }

@@ -128,6 +128,11 @@ impl RunEnding {
         self.counts.iter().filter(|count| **count == 0).count()
     }
 
+    /// Whether the run is a false success although each operation has one effect.
+    fn is_unintended_success(&self) -> bool {
+        self.kind == OutcomeKind::FalseSuccess && self.duplicates() == 0 && self.missing() == 0
+    }
+
     /// The phrase, and a form of at most 10 columns for when the screen is narrow or the effect's name is long.
     fn phrases(&self, effect: &Effect) -> [String; 2] {
         if let Some(caveat) = self.caveat {
@@ -160,7 +165,10 @@ impl RunEnding {
             OutcomeKind::HonestUnknown => ["asks a person", "unknown"].map(str::to_owned),
             OutcomeKind::FalseFailure => ["a false failure", "misreports"].map(str::to_owned),
             OutcomeKind::HonestFailure => ["an honest failure", "it fails"].map(str::to_owned),
-            // Duplicates were handled above, which leaves a false success.
+            OutcomeKind::FalseSuccess if self.is_unintended_success() => {
+                ["not as intended", "unintended"].map(str::to_owned)
+            }
+            // Duplicates were handled above, which leaves a false success without an effect.
             OutcomeKind::FalseSuccess | OutcomeKind::LoudDuplicate | OutcomeKind::QuietDuplicate => {
                 let missing = self.missing();
                 [format!("{} missing", effect.counted(missing)), format!("{missing} missing")]
@@ -178,6 +186,10 @@ impl RunEnding {
             }];
         }
 
+        if self.is_unintended_success() {
+            let short = format!("the {} is not the intended one", effect.noun);
+            return vec![format!("{short}, but is reported as completed"), short];
+        }
         // A total would hide both errors: 2 and 0 charges would read "2 operations end with 2 charges".
         if self.duplicates() > 0 && self.missing() > 0 {
             let there_are = if self.duplicates() == 1 { "there is" } else { "there are" };

@@ -15,10 +15,14 @@ use super::{LessonState, PageKind};
 impl LessonState {
     /// The index of the page that follows, if any.
     pub(crate) fn next_index(&self) -> Option<usize> {
-        if self.pages_of_detour().is_some_and(|pages| self.page_index + 1 == pages.end) {
+        if self.is_on_last_page_of_detour() {
             return Some(self.closing_page_index());
         }
         if self.is_at_end() { None } else { Some(self.page_index + 1) }
+    }
+
+    pub(crate) fn is_on_last_page_of_detour(&self) -> bool {
+        self.pages_of_detour().is_some_and(|pages| self.page_index + 1 == pages.end)
     }
 
     /// Turns to the next page. Returns `false` on a last page.

@@ -84,9 +84,8 @@ impl LessonState {
         self.text_without_question(self.page())
     }
 
-    /// Empty on a last page.
-    pub(crate) fn next_page_text_with_question(&self) -> Vec<Text> {
-        self.next_index().map_or_else(Vec::new, |index| self.text_with_question(self.pages[index]))
+    pub(crate) fn text_with_question_at(&self, page_index: usize) -> Vec<Text> {
+        self.text_with_question(self.pages[page_index])
     }
 
     pub(crate) fn text_with_question(&self, page: Page) -> Vec<Text> {

@@ -40,7 +40,7 @@ pub(crate) fn draw(
     let trace = content.run;
     let service =
         trace.knows_contract().then(|| format!("service: {}", wording::service_name(&trace.scenario().contract)));
-    let title = format!("Details  {}  {}", titles::run_name(appearance, trace), service.unwrap_or_default());
+    let title = format!("Details  {}  {}", titles::run_name(view, trace), service.unwrap_or_default());
     let no_status = "";
     let body = chrome::draw_title_and_footer(frame, area, view, title.trim_end(), no_status);
 

@@ -47,7 +47,7 @@ const STAGE_PERCENT: u16 = 50;
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, edit: &Edit, input: &ViewInput<'_>) {
     let appearance = input.appearance;
-    let title = format!("Editor  {}", titles::run_name(appearance, input.trace()));
+    let title = format!("Editor  {}", titles::run_name(input, input.trace()));
     let status = format!("{}{}", edit_count(edit), titles::playback_label(input));
     let body = chrome::draw_title_and_footer(frame, area, input, &title, &status);
     let headline = outcome(input, chrome::headline_columns(body));

@@ -25,8 +25,8 @@ pub(crate) struct WhatIf {
 }
 
 impl WhatIf {
-    pub(crate) fn new(grid: &Grid, rewording: Option<&Rewording>) -> Self {
-        Self { questions: QuestionList::new(grid, rewording), message_faults: None }
+    pub(crate) fn new(grid: &Grid, rewording: Option<&Rewording>, selected: usize) -> Self {
+        Self { questions: QuestionList::new(grid, rewording, selected), message_faults: None }
     }
 
     /// The runs that are side by side on screen.
@@ -58,14 +58,14 @@ pub(crate) struct Variation {
 }
 
 impl QuestionList {
-    /// Simulates every question on the grid's current run, and selects the first. Only the selected run is kept as a
+    /// Simulates every question on the grid's current run, and selects one. Only the selected run is kept as a
     /// trace. `rewording` supplies the new words for the question about a reworded retry.
-    pub(crate) fn new(grid: &Grid, rewording: Option<&Rewording>) -> Self {
+    pub(crate) fn new(grid: &Grid, rewording: Option<&Rewording>, selected: usize) -> Self {
         let variations =
             WhatIfQuestion::ALL.par_iter().map(|question| Variation::simulate(grid, *question, rewording)).collect();
         let runs = Runs::new(Vec::new(), 0);
-        let mut list = Self { variations, selected: 0, runs, reason: String::new(), tab_cycle_start: 0 };
-        list.select(grid, 0);
+        let mut list = Self { variations, selected, runs, reason: String::new(), tab_cycle_start: 0 };
+        list.select(grid, selected);
         list
     }
 
@@ -94,7 +94,7 @@ impl QuestionList {
                 // `Variation::simulate` has already run this spec, so it cannot fail now.
                 let changed = Arc::new(variation.spec.simulate().expect("the same run was counted"));
                 rows.push(Row::of("what if", "the changed run", &changed));
-                match variation.ending.caveat {
+                match caveat::about_count(&changed) {
                     Some(caveat) => reason::of_caveat(caveat, &changed),
                     None => reason::of_run(self.question(), original, &changed),
                 }

@@ -5,7 +5,6 @@ mod questions;
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
-use retryscope_core::trace::names;
 
 use super::state::WhatIf;
 use crate::frame::input::ViewInput;
@@ -78,7 +77,7 @@ fn draw_runs(
 fn runs_within<'a>(columns: u16, input: &ViewInput<'_>, scenes: Vec<Scene<'a>>) -> Vec<narrow::NarrowRun<'a>> {
     let titles_of_original = if input.covers_slide {
         // The audience has not seen that run, so it needs its name.
-        vec![circumstances::run_name(input), names::client_title(input.trace())]
+        vec![circumstances::run_name(input), titles::client_name(input, input.trace())]
     } else {
         vec!["This run".to_owned()]
     };

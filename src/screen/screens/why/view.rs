@@ -107,7 +107,7 @@ fn build_text(
         text.add(SectionPriority::Required, headline::lines(appearance, &explanation.headline, columns));
         text.add_optional_space();
         // If the run has a caveat, `explanation.detail` describes it.
-        if scene.caveat().is_some() {
+        if scene.caveat_about_count().is_some() {
             text.add(SectionPriority::Required, indented(appearance, &explanation.detail, columns));
         }
     } else {
@@ -192,6 +192,9 @@ fn question(scene: &Scene<'_>, why: &Why) -> String {
         (None, OutcomeKind::FalseFailure) => {
             // The effect may come before or after the report.
             format!("Why is there {}, although {agent} reports \"failed\"?", effect.noun_with_article())
+        }
+        (None, OutcomeKind::FalseSuccess) if trace.unintended_success().is_some() => {
+            format!("Why is the {noun} not the one that was intended?")
         }
         (None, OutcomeKind::FalseSuccess) => {
             format!("Why does {agent} report \"completed\" without {}?", effect.noun_with_article())

@@ -6,6 +6,7 @@
 use retryscope_core::judgement::caveat::Caveat;
 use retryscope_core::lesson::Pane;
 use retryscope_core::model::currency::Currency;
+use retryscope_core::trace::OutcomeKind;
 use retryscope_core::trace::Verdict;
 
 use super::StatusBar;
@@ -45,7 +46,7 @@ impl CountState {
         if let Some(verdict) = worst_verdict {
             return Self::Wrong(verdict);
         }
-        if let Some(caveat) = scene.caveat() {
+        if let Some(caveat) = scene.caveat_about_count() {
             return Self::WithCaveat(caveat);
         }
 
@@ -73,6 +74,7 @@ impl CountState {
         let has_report = scene.snapshot.report.is_some();
         match self {
             Self::Wrong(_) => StyleRole::Bad,
+            Self::WithCaveat(_) if scene.outcome() == Some(OutcomeKind::FalseSuccess) => StyleRole::Bad,
             Self::WithCaveat(_) => WITH_CAVEAT.role,
 
             // `1 charge, $49.00` is a success.

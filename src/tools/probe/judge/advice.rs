@@ -6,6 +6,7 @@ use crate::probe::Check;
 
 /// The harm that a check has observed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
+#[cfg_attr(test, derive(strum::VariantArray))]
 #[strum(serialize_all = "kebab-case")]
 pub(in crate::probe) enum Defect {
     /// One key had several effects.

@@ -23,7 +23,7 @@ pub(super) fn all_earlier() -> Vec<Challenge> {
 }
 
 pub(crate) fn start(challenge: &Challenge) -> Scenario {
-    challenge.initial_run().approximation()
+    challenge.initial_run().base_scenario().clone()
 }
 
 pub(crate) fn submit(challenge: &Challenge, scenario: &Scenario) -> Grade {
@@ -212,16 +212,16 @@ fn a_policy_solves_its_challenge_only_after_its_last_flaw_is_fixed() {
     let mut policy = start(&challenge);
 
     let keyless = submit(&challenge, &policy);
-    policy.strategy.key = KeySource::PerIntent;
+    policy.strategy.key = KeySource::Hashed;
     let reworded = submit(&challenge, &policy);
-    policy.strategy.drift = None;
+    policy.strategy.key = KeySource::PerIntent;
     let guessing = submit(&challenge, &policy);
     policy.strategy.on_exhausted = OnExhausted::Escalate;
     let fixed = submit(&challenge, &policy);
 
     assert_grade(&keyless, Mark::Unsolved);
     assert!(keyless.counterexample.is_some(), "{}", keyless.feedback);
-    assert!(reworded.counterexample.is_some(), "with one key, the new words are refused");
+    assert!(reworded.counterexample.is_some(), "the new words get a new key");
     assert_grade(&guessing, Mark::Unsolved);
     assert_contains(&guessing.feedback, "the outcome is unknown");
     assert!(fixed.score.is_some(), "{}", fixed.feedback);

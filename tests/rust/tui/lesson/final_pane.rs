@@ -14,8 +14,8 @@ use crate::tui::sample::staggered;
 
 fn last_page() -> App {
     let mut app = lesson();
-    // After a second key, Esc no longer undoes the jump.
-    press(&mut app, "End ↓ ↑");
+    // After F5, Esc no longer undoes the jump.
+    press(&mut app, "End ↓ ↑ F5");
     app
 }
 

@@ -347,3 +347,22 @@ fn a_resent_call_has_one_verb_on_a_page_that_compares_keys() {
         assert!(words(&shown).contains("harness resends key"), "{shown}");
     }
 }
+
+#[test]
+fn a_run_without_a_name_takes_the_title_of_its_chapter() {
+    let strategy = json!({ "key": "none", "timeout": "10s", "maxAttempts": 2 });
+    let faults =
+        [(json!([{ "call": 1, "response": { "delay": "40s" } }]), "All "), (json!("lost-ack"), "All × lost-ack")];
+    for (fault, name) in faults {
+        let beats = json!([{ "run": { "strategy": strategy, "fault": fault }, "at": "end", "say": "It happened." }]);
+        for (key, screen_name) in [("x", "What if"), ("w", "Why"), ("d", "Details")] {
+            let mut app = super::present(&beats, Appearance::default());
+
+            press(&mut app, key);
+
+            let shown = screen(&app);
+            let title = shown.lines().next().expect("a title bar");
+            assert!(title.contains(&format!("{screen_name}  {name}")) && !title.contains("custom"), "{title}");
+        }
+    }
+}

@@ -156,8 +156,8 @@ fn the_summary_plays_only_if_the_talk_leads_there() {
     let mut app = lesson();
     press(&mut app, "End");
     assert!(app.drawn_screen() == Screen::Summary && !app.is_animating());
-    // Any key ends the offer to undo the jump.
-    press_unchecked(&mut app, "Del");
+    // F5 ends the offer to undo the jump.
+    press_unchecked(&mut app, "F5");
     let finished = screen(&app);
 
     press(&mut app, "← →");

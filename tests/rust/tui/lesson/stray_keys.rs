@@ -199,11 +199,127 @@ fn a_clicker_leaves_every_screen_that_a_stray_key_opens() {
 }
 
 #[test]
-fn esc_undoes_a_jump_only_as_the_next_key() {
-    let mut app = on_page(5);
-    press(&mut app, "End");
-    assert!(screen(&app).contains("Esc back"), "{}", screen(&app));
-    press(&mut app, "↓");
+fn esc_undoes_a_jump_after_keys_that_only_move_the_clock_or_the_cursor_or_are_refused() {
+    let reflexes =
+        ["End", "End →", "End ↓ 2", "End PgDn", "End End", "End → End", "End Del", "End r < [", "} space", "} >"];
+    let jumps_in_a_row = ["} }", "} } {", "} End", "End Home", "Ctrl-L }", "Ctrl-L } }"];
+    for keys in reflexes.into_iter().chain(jumps_in_a_row) {
+        let mut app = on_page(7);
+        let clock = app.clock_time();
+
+        press_unchecked(&mut app, &format!("{keys} Esc"));
+
+        assert_eq!((page(&app), app.clock_time()), (7, clock), "{keys}");
+    }
+}
+
+#[test]
+fn any_other_key_and_any_page_turn_end_the_offer_to_undo_a_jump() {
+    let next_page = format!("}}{}", " PgDn".repeat(12));
+    for keys in ["End F5", "End t", "End q Esc", "End PgUp", "End PgUp PgDn", &next_page, "Ctrl-L } >"] {
+        let mut app = on_page(7);
+        press_unchecked(&mut app, keys);
+        let reached = page(&app);
+
+        press_unchecked(&mut app, "Esc Esc");
+
+        assert_ne!(reached, 7, "{keys}");
+        assert_eq!(page(&app), reached, "{keys}");
+    }
+}
+
+#[test]
+fn a_jump_after_another_key_is_undone_alone() {
+    let mut app = on_page(7);
+    press(&mut app, "} >");
+    let before = page(&app);
+
+    press(&mut app, "End Esc");
     press_in_vain(&mut app, "Esc");
-    assert!(app.lesson().is_some_and(LessonState::is_at_end));
+
+    assert_eq!(page(&app), before);
+}
+
+#[test]
+fn jumps_in_a_row_from_a_prepared_answer_lead_back_to_the_talk() {
+    let mut app = on_page(5);
+
+    press(&mut app, "A 3 Home } Esc");
+
+    assert_eq!(page(&app), 5);
+    assert!(!app.lesson_state().is_advanced());
+}
+
+#[test]
+fn no_undo_brings_cleared_answers_back() {
+    for keys in ["Home Home", "End Home Home", "Home Home End"] {
+        let mut app = first_question();
+        press(&mut app, "1");
+
+        press_unchecked(&mut app, &format!("{keys} Esc Esc"));
+
+        assert!(app.lesson_state().questions_with_polls().all(|(.., poll)| poll.picked.is_none()), "{keys}");
+    }
+}
+
+fn at_stop_of_page_5() -> App {
+    let mut app = on_page(4);
+    press(&mut app, "PgDn PgDn");
+    assert!(screen(&app).contains("play on"), "{}", screen(&app));
+    app
+}
+
+#[test]
+fn autoplay_starts_where_the_clock_is_and_waits_before_it_plays_on() {
+    let mut app = at_stop_of_page_5();
+    let stop = app.clock_time();
+
+    press(&mut app, "a");
+    app.advance(SECOND);
+    assert_eq!((app.clock_time(), app.is_animating()), (stop, false));
+
+    app.advance(60 * SECOND);
+    assert_eq!((page(&app), app.is_animating()), (5, true));
+}
+
+#[test]
+fn autoplay_plays_the_rest_of_a_page_that_was_stepped_back() {
+    let mut app = on_page(5);
+
+    press(&mut app, "[ [ a");
+    app.advance(60 * SECOND);
+
+    assert_eq!((page(&app), app.is_animating()), (5, true));
+}
+
+#[test]
+fn what_if_opens_on_its_last_row_until_the_page_is_turned() {
+    for leaving in ["Enter Esc", "Esc"] {
+        let mut app = on_page(9);
+        press(&mut app, "x");
+        let on_first_row = screen(&app);
+        press(&mut app, "7");
+        let on_seventh_row = screen(&app);
+
+        press(&mut app, &format!("{leaving} x"));
+        assert_eq!(screen(&app), on_seventh_row, "{leaving}");
+
+        press(&mut app, "Esc PgDn PgUp x");
+        assert_eq!(screen(&app), on_first_row, "{leaving}");
+    }
+}
+
+#[test]
+fn the_notes_of_a_prepared_answer_announce_the_page_to_which_it_returns() {
+    let text_of_page = on_page(5).presenter_notes().say;
+    let mut app = at_stop_of_page_5();
+    press(&mut app, "A 3");
+
+    let mut announced = Vec::new();
+    while app.lesson_state().is_advanced() {
+        announced = app.presenter_notes().next;
+        press(&mut app, "PgDn");
+    }
+
+    assert_eq!((page(&app), announced), (5, text_of_page));
 }

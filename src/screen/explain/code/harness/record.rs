@@ -31,7 +31,7 @@ pub(super) fn checks_before_attempt(spec: &RunSpec, pin: &PinOptions) -> Vec<(Ha
     let args_changed = material_name(spec, pin).map(|name| format!("{name} changed"));
     // If the service takes no keys, the harness *sends once*: it never repeats a request that may have taken effect.
     // Otherwise, it resends until the service may have forgotten the key.
-    let cannot_resend = if pin.sends_once() { "already sent" } else { "key too old" };
+    let cannot_resend = if pin.sends_once() { "already tried" } else { "key too old" };
 
     let mut lines = Vec::new();
     if can_start_after_success(spec) {
@@ -109,7 +109,7 @@ fn material_name(spec: &RunSpec, pin: &PinOptions) -> Option<String> {
     Some(fit(&truncated_name(name), NAME_COLUMNS, "…"))
 }
 
-/// The `return` to highlight after `if key too old` or `if already sent` has stopped a call.
+/// The `return` to highlight after `if key too old` or `if already tried` has stopped a call.
 pub(super) fn line_of_blocked_repeat(spec: &RunSpec) -> HarnessLineId {
     return_line_of_check(spec, HarnessLineId::CannotResend)
 }

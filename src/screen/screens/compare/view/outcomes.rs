@@ -63,8 +63,10 @@ pub(super) fn headline(input: &ViewInput<'_>, compare: &Compare) -> String {
     // "Only run 4 ends with exactly one charge" needs proof that the other runs have several charges, or none.
     let all_are_judged = outcomes.runs.len() == compare.runs.rows.len();
     let mut other_runs = outcomes.runs.iter().filter(|run| run.kind != OutcomeKind::Right);
-    // `is_unsafe` means a duplicate, or a report of "completed" without a charge.
-    let others_have_wrong_count = other_runs.all(|run| is_unsafe(run.kind));
+    // `is_unsafe` means a duplicate or a false success. The latter has no charge, or a single unintended one.
+    let has_one_charge =
+        |run: &JudgedRun<'_>| run.row.trace.as_ref().is_some_and(|it| it.unintended_success().is_some());
+    let others_have_wrong_count = other_runs.all(|run| is_unsafe(run.kind) && !has_one_charge(run));
     if all_are_judged && others_have_wrong_count {
         format!("{condition}, {}.", outcomes.which_are_right())
     } else {

@@ -19,6 +19,7 @@ use super::draw_runs;
 use crate::explain::wording;
 use crate::frame::input::ViewInput;
 use crate::keys::Action;
+use crate::runs::message_faults::has_unintended_effect;
 use crate::runs::message_faults::{MessageFaults, changes_outcome};
 use crate::stage::comparison;
 use crate::theme::{Appearance, Glyph, StyleRole};
@@ -81,6 +82,11 @@ fn consequence(trace: &Trace, option: &Alternative) -> String {
     let scenario = trace.scenario();
     let counts_before = trace.tally().charged_each(scenario);
     let counts_after = option.tally.charged_each(scenario);
+    let is_unintended = has_unintended_effect(trace, &option.tally);
+    if counts_before == counts_after && is_unintended != has_unintended_effect(trace, &trace.tally()) {
+        let is = if is_unintended { "is not" } else { "is" };
+        return format!("the {} {is} the intended one", scenario.task.effect().noun);
+    }
     if counts_before == counts_after {
         return format!("the report is \"{}\"", joined_reports(&option.tally, trace));
     }
