@@ -1,4 +1,5 @@
-//! The rules for verdicts about real systems, shared by the lab, the probe and the importer. No clock and no I/O.
+//! The rules for verdicts about real systems, shared by the lab, the probe, the importer and the guard. No clock and no
+//! I/O.
 //!
 //! A verdict needs two facts: which requests are the same task, and how many effects each task had. Each is either
 //! observed or inferred ([`Source`]). If another plausible reading gives another verdict, the verdict is unknown and a
@@ -8,6 +9,7 @@
 //!   Unicode.
 //! - `json_text` reads and edits JSON without changing the spelling of the rest.
 //! - `reader` decides whether a response is a success, a rejection or an error that may have followed an effect.
+//! - `access` guesses from a name whether a call reads or writes.
 //! - `guard_reply` has the words that mark the guard's own replies.
 //! - [`Identity`] and [`Response`] reduce one request and one response to fingerprints.
 //! - `caller` finds who sent a request, `outline` finds likenesses between requests, and `tasks` groups them.
@@ -19,6 +21,7 @@
 //! - `arguments` and `caller_ids` compare the arguments of logged calls, and `words` splits their names.
 //! - `values` and `route_objects` notice a retry that the grouping did not recognise.
 
+pub(crate) mod access;
 pub(crate) mod arguments;
 mod assessment;
 mod caller;

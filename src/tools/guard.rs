@@ -20,6 +20,7 @@
 //!   by saying whether it took effect.
 //! - Code may retry without reading a warning. If that would probably cause a duplicate, a repeat gets the *repeated
 //!   warning*: it stays withheld until a different tool call shows that more than a loop is at work, or for 10 minutes.
+//!   If a deliberate repeat is about as likely, it gets the *short warning*, which also ends after two repeats.
 //! - A *copy* is a repeat that arrives within 1 s of a call whose client still waits, as when a model takes three items
 //!   from a queue at once. It is no retry, so it does not share that call's success.
 //! - A reply that invites a retry, such as "disk full", starts a *warning period*, in which a repeat needs a warning,
@@ -32,9 +33,10 @@
 //!
 //! - `options`, `error`: the command line, and the errors.
 //! - `environment`: tells sets of environment variables apart without storing their values.
+//! - `tool_kind`: guesses from a tool's name how harmful a repeat is.
 //! - `record`: a journalled call and its state changes. Pure.
 //! - `decision`: what to do with a new call, given the earlier ones. `decision::sharing` has the one rule for answering
-//!   a call with another call's result. Pure.
+//!   a call with another call's result, and `decision::warning_table` chooses the warning. Pure.
 //! - `store`, `journal`: transactions on records, and their implementation in `SQLite`.
 //! - `coordinator`: commits each decision, and tracks the requests that wait. It has no clock and no I/O of its own.
 //! - `output_schema`, `result_format`: validate a result, to learn whether the client's SDK may throw on it.
@@ -57,6 +59,7 @@ mod request;
 mod result_format;
 mod review;
 mod store;
+mod tool_kind;
 mod tools;
 
 pub use error::Error;

@@ -44,6 +44,7 @@ const SEARCH: Layers = Layers {
         &["fix", "odds"],
         &["extra", "study"],
         &["assumption"],
+        &["probe_notes"],
         &["safety"],
         &["coverage"],
         &["explore"],

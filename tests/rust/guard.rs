@@ -12,6 +12,7 @@ mod journal;
 mod keys;
 mod kill;
 mod lost_writes;
+mod names;
 mod other_servers;
 mod protocol;
 mod questions;

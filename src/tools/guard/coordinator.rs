@@ -45,6 +45,7 @@ pub(super) use self::settings::Settings;
 use super::decision::NewRequest;
 use super::record::{CallId, Timestamp};
 use super::store::{Durability, JournalStore, JournalUpdate};
+use super::tool_kind::ToolKind;
 
 /// `Message` is the proxy's form of a request. The coordinator never reads it, and only hands it back.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -187,8 +188,13 @@ impl<Message: Clone> Coordinator<Message> {
 
     /// Records that a relayed write has succeeded, which may have fixed the cause of an earlier error. That ends the
     /// error's [warning period](crate::guard), if both come from the same working directory.
-    pub(super) fn note_relayed_success(&mut self, store: &mut impl JournalStore, sent_at: Timestamp) {
-        let update = JournalUpdate::end_warning_periods_after_write(self.settings.client.directory, sent_at);
+    pub(super) fn note_relayed_success(
+        &mut self,
+        store: &mut impl JournalStore,
+        sent_at: Timestamp,
+        tool_kind: ToolKind,
+    ) {
+        let update = JournalUpdate::end_warning_periods_after_write(self.settings.client.directory, sent_at, tool_kind);
         // Losing this update only causes needless warnings.
         self.commit_or_drop_if_backlogged(store, update);
     }
@@ -231,7 +237,9 @@ impl<Message> PendingRequest<Message> {
 
     /// Builds the reply, with a [`ReplyReceipt`] for `client_learns`.
     fn into_reply(self, answer: ReplyContent, client_learns: ClientLearns) -> ProxyAction<Message> {
-        let early_deadline = self.incoming.may_time_out_early.then_some(self.incoming.arrived_at + EARLY_TIMEOUT);
+        // Builds and searches are often slow, and are repeated on purpose.
+        let has_early_deadline = self.incoming.may_time_out_early && self.incoming.tool_kind != ToolKind::Reads;
+        let early_deadline = has_early_deadline.then_some(self.incoming.arrived_at + EARLY_TIMEOUT);
         let receipt = ReplyReceipt {
             request_id: self.request_id,
             client_deadline: self.client_deadline,

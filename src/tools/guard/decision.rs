@@ -24,6 +24,7 @@ mod repeat;
 mod sharing;
 #[cfg(test)]
 mod tests;
+mod warning_table;
 mod withholding;
 
 pub(super) use self::earlier_call::EarlierCall;
@@ -32,6 +33,7 @@ pub(super) use self::relation::RelationToEarlierCall;
 pub(super) use self::sharing::AnswerDigests;
 pub(super) use self::withholding::{WithheldUntil, WithholdReason};
 use super::record::{CallId, Client, Record, Timestamp};
+use super::tool_kind::ToolKind;
 
 /// A new request to decide on, with its client and the options that apply.
 #[derive(Clone, Copy, Debug)]
@@ -39,6 +41,7 @@ pub(super) struct DecisionInput<'a> {
     pub(super) new_request: &'a NewRequest,
     pub(super) client: Client,
     pub(super) safety: SafetyOptions,
+    pub(super) client_timeout_micros: i64,
     /// Whether there is time to wait for the end of another call.
     pub(super) has_time_to_wait: bool,
     /// The call that this request has already waited for, without getting a result that it could use. This is `None`
@@ -127,6 +130,7 @@ impl ResultSharing {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct NewRequest {
     pub(super) tool: String,
+    pub(super) tool_kind: ToolKind,
     /// The JSON text that the client sent.
     pub(super) arguments: String,
     /// The digest of the arguments, without the idempotency key.

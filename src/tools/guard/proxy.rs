@@ -42,6 +42,7 @@ use super::options::Options;
 use super::record::{Client, Timestamp, now};
 use super::reply::{Reply, ReplyComposer, wording};
 use super::request::{ToolRequest, random_i64};
+use super::tool_kind::ToolKind;
 use super::tools::ToolCatalog;
 
 /// The limit on guarded requests without a reply, and on sends without a response.
@@ -155,6 +156,7 @@ enum RelayedRequest {
     /// A write that is safe to repeat, and so is not guarded.
     IdempotentWrite {
         sent_at: Timestamp,
+        tool_kind: ToolKind,
     },
     Other,
 }

@@ -31,7 +31,7 @@ pub(super) use self::origin::{Client, RecordedDirectory, RecordedEnvironment};
 pub use self::resolution::Resolution;
 pub(super) use self::retention::FINISHED_CALL_RETENTION;
 pub(super) use self::state::{SendOutcome, State};
-pub(super) use self::warnings::{Warning, WarningKind};
+pub(super) use self::warnings::{Warning, WarningKind, WarningLevel};
 
 /// Microseconds since the Unix epoch. Processes compare these, so a monotonic clock would not do.
 pub(super) type Timestamp = i64;

@@ -19,6 +19,7 @@ use self::digests::{arguments_digest, encoded_answer_digests, identity_digest};
 use super::decision::{NewRequest, ReplayForm};
 use super::options::Options;
 use super::record::Timestamp;
+use super::tool_kind::ToolKind;
 use super::tools::{KeyArgument, SyntheticResultShape, Tool};
 use crate::evidence::reader;
 use crate::mcp::message::Message;
@@ -34,6 +35,7 @@ const PYTHON_SDK_NAME: &str = "mcp";
 pub(super) struct ToolRequest {
     pub(super) message: Message,
     pub(super) tool: Tool,
+    pub(super) tool_kind: ToolKind,
     /// The name of the argument that holds this request's idempotency key, if there is one.
     key_name: Option<String>,
     pub(super) arrived_at: Timestamp,
@@ -42,14 +44,20 @@ pub(super) struct ToolRequest {
 }
 
 impl ToolRequest {
-    pub(super) fn new(message: Message, tool: Tool, options: &Options, arrived_at: Timestamp) -> Self {
+    pub(super) fn new(
+        message: Message,
+        tool: Tool,
+        tool_kind: ToolKind,
+        options: &Options,
+        arrived_at: Timestamp,
+    ) -> Self {
         let key_name = match &options.key {
             // With `--key token`, a call's `token` argument is its key, even if the tool does not declare `token`.
             Some(name) if message.json["params"]["arguments"].get(name).is_some() => Some(name.clone()),
             // Otherwise the key is the argument that the tool's schema declares, such as `idempotencyKey`.
             _ => tool.key_argument.as_ref().map(|declared| declared.name.clone()),
         };
-        Self { message, tool, key_name, arrived_at, has_user_declined_to_decide: false }
+        Self { message, tool, tool_kind, key_name, arrived_at, has_user_declined_to_decide: false }
     }
 
     /// The form in which the guard compares this request with earlier calls. `handshake_name` is the client's name in
@@ -76,6 +84,7 @@ impl ToolRequest {
 
         NewRequest {
             tool: self.tool_name().to_owned(),
+            tool_kind: self.tool_kind,
             arguments: text.to_owned(),
             arguments_digest: arguments_digest(&arguments, options),
             identity_digest: identity_names.and_then(|names| identity_digest(&arguments, names)),

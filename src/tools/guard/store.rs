@@ -12,6 +12,7 @@ use super::error::JournalError;
 use super::record::{
     CallId, Client, DirectoryId, EXITED_PROCESS, GuardProcessId, Record, RecordChange, Resolution, State, Timestamp,
 };
+use super::tool_kind::ToolKind;
 
 pub(super) type Result<T> = std::result::Result<T, JournalError>;
 
@@ -76,8 +77,13 @@ impl JournalUpdate {
 
     /// Tells earlier calls that a write from this working directory has succeeded, and may have fixed the cause of
     /// their errors. After "create folder", the repeat of a failed "write file" there needs no warning.
-    pub(super) const fn end_warning_periods_after_write(directory: DirectoryId, sent_at: Timestamp) -> Self {
-        Self::new(RecordSelector::AwaitingFix(directory), RecordChange::LaterWriteSucceeded { directory, sent_at })
+    pub(super) const fn end_warning_periods_after_write(
+        directory: DirectoryId,
+        sent_at: Timestamp,
+        tool_kind: ToolKind,
+    ) -> Self {
+        let change = RecordChange::LaterWriteSucceeded { directory, sent_at, tool_kind };
+        Self::new(RecordSelector::AwaitingFix(directory), change)
     }
 }
 
@@ -122,12 +128,14 @@ pub(super) trait JournalTable {
         // The flag `client_may_have_given_up` makes such a retry get a warning. A dead guard cannot set the flag, so it
         // is set here. The same holds for a guard in which a copy was waiting.
         let has_lost_copy = record.waiting_copy_process.is_some_and(|process| !is_alive(process));
-        record.client_may_have_given_up |= !is_alive(record.sending_process) || has_lost_copy;
+        let is_sender_alive = is_alive(record.sending_process);
+        record.client_may_have_given_up |= !is_sender_alive || has_lost_copy;
         EarlierCall {
             current_state: record.state_at(now, is_alive),
             is_awaited_by_client: record.is_awaited_by_client(now, is_alive),
             has_lost_its_request: record.has_lost_its_request(is_alive),
             is_on_other_server: false,
+            is_sender_alive,
             record,
         }
     }
@@ -208,11 +216,12 @@ fn apply_to_record(
     journal.save(&record)?;
 
     match &update.change {
-        RecordChange::SendEnded { outcome, .. } if outcome.state().is_success() => {
+        RecordChange::SendEnded { outcome, tool_kind, .. } if outcome.state().is_success() => {
             journal.set_response(record.id, update.response.as_deref())?;
             // This write may have fixed the cause of earlier failures, whose repeats then need no warning.
             let Some(directory) = record.directory.id() else { return Ok(()) };
-            journal.update(&JournalUpdate::end_warning_periods_after_write(directory, record.started_at))
+            let tool_kind = tool_kind.unwrap_or_else(|| ToolKind::of_name(&record.tool));
+            journal.update(&JournalUpdate::end_warning_periods_after_write(directory, record.started_at, tool_kind))
         }
         RecordChange::SendEnded { .. } | RecordChange::ServerForgotTask => {
             journal.set_response(record.id, update.response.as_deref())

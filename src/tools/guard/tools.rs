@@ -16,6 +16,7 @@ use serde_json::{Map, Value};
 
 use super::options::Options;
 use super::output_schema::OutputSchema;
+use super::tool_kind::ToolKind;
 use crate::evidence::fields::{is_key, may_identify_request};
 
 const TOOLS_MAX: usize = 10_000;
@@ -85,7 +86,19 @@ impl ToolCatalog {
     }
 
     pub(super) fn only_reads(&self, name: &str, options: &Options) -> bool {
-        is_declared_read_only_by_user(name, options) || self.get(name).is_some_and(|tool| tool.is_read_only)
+        is_declared_read_only_by_user(name, options)
+            || self.get(name).is_some_and(|tool| tool.read_only_hint == Some(true))
+    }
+
+    pub(super) fn kind(&self, name: &str, options: &Options) -> ToolKind {
+        if options.strict || options.identity_arguments(name).is_some() {
+            return ToolKind::Protected;
+        }
+        let says_it_writes = self.get(name).is_some_and(|tool| tool.read_only_hint == Some(false));
+        match ToolKind::of_name(name) {
+            ToolKind::Reads if says_it_writes => ToolKind::Other,
+            kind => kind,
+        }
     }
 
     pub(super) fn is_guarded(&self, name: &str, options: &Options) -> bool {
@@ -105,7 +118,7 @@ pub(super) fn is_declared_read_only_by_user(name: &str, options: &Options) -> bo
 /// The default describes a tool that the server has not listed.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tool {
-    is_read_only: bool,
+    read_only_hint: Option<bool>,
     /// Whether it has `idempotentHint`, and takes no key or request ID.
     is_idempotent: bool,
     /// If a person confirms that a call took effect, the guard makes up a result for its retry, in this shape.
@@ -125,7 +138,7 @@ impl Tool {
         // guard ignores the key when it compares calls, so it would take two different approvals for repeats.
         let key = key_from_option.or_else(|| properties.iter().find(|(name, _)| is_key(name)));
         Self {
-            is_read_only: definition["annotations"]["readOnlyHint"] == true,
+            read_only_hint: definition["annotations"]["readOnlyHint"].as_bool(),
             // Here a request ID does count. The hint may hold only while that ID stays the same, and a model may change
             // the ID when it retries.
             is_idempotent: definition["annotations"]["idempotentHint"] == true

@@ -179,9 +179,13 @@ def describe(reply: Reply) -> str:
         return {"sent 1": "the first result", "sent 2": "a second result"}.get(reply.text, reply.text)
     if "unknown: escalate" in reply.text:
         return "unknown: escalate"
-    if "it will be sent" not in reply.text:
+    if "it will be sent" in reply.text:
+        warning = "a warning"
+    elif "before the call is sent" in reply.text:
+        warning = "the short warning"
+    else:
         return reply.text
-    return "a warning, with the first result" if "sent 1" in reply.text else "a warning"
+    return f"{warning}, with the first result" if "sent 1" in reply.text else warning
 
 
 def run_case(agent: Agent, name: str, is_guarded: bool) -> tuple[int, Reply]:

@@ -16,6 +16,8 @@ enum Kind {
     Pending,
     Rejection,
     Ordinary,
+    /// An error without a cause, after which `send` gets the guard's short warning.
+    Vague,
     /// An ambiguous error that nothing reports as an error.
     Guess,
     Ambiguous,
@@ -33,8 +35,8 @@ fn table() -> Vec<(Value, Kind)> {
         (failure("ENOENT: no such file or directory"), Kind::Ordinary),
         (failure("2 tests ran\nRequest timed out\n1 failed"), Kind::Ordinary),
         (success(r#"Database error: near "VALUE": syntax error"#), Kind::Ordinary),
-        (success(r#"{"status":"failed"}"#), Kind::Ordinary),
-        (success(r#"{"status":"failure"}"#), Kind::Ordinary),
+        (success(r#"{"status":"failed"}"#), Kind::Vague),
+        (success(r#"{"status":"failure"}"#), Kind::Vague),
         (success(user_errors), Kind::Ordinary),
         (success("Error: timed out"), Kind::Ambiguous),
         (success("504 Gateway Timeout"), Kind::Guess),
@@ -92,7 +94,7 @@ fn probe_accepts(setup: &Setup, result: &Value) -> bool {
     !is_refused
 }
 
-/// How many of two repeats the guard holds back: none, one with a warning, or both until a person decides.
+/// How many of two repeats the guard holds back: none, one with a warning, or both.
 fn guard_holds(setup: &Setup, result: &Value) -> usize {
     let mut guard = setup.start(&[]);
     guard.completes("send", &mail("hi"), result);
@@ -126,7 +128,7 @@ fn check(result: &Value, kind: Kind) {
         _ => 1,
     };
     assert_eq!(import_exit_code(&setup, result), Some(exit_code), "import: {result}");
-    let held = usize::from(!is_settled) + usize::from(kind == Kind::Ambiguous);
+    let held = usize::from(!is_settled) + usize::from(matches!(kind, Kind::Vague | Kind::Ambiguous));
     assert_eq!(guard_holds(&setup, result), held, "guard: {result}");
 
     // The lab and the probe read the same text alike in the body of an HTTP response.

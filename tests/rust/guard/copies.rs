@@ -1,4 +1,4 @@
-//! Identical calls at one moment, such as a queue's `pop`, are no retries. One effect must not answer them all.
+//! Identical calls at one moment are no retries. One effect must not answer them all.
 
 use serde_json::{Value, json};
 
@@ -36,7 +36,7 @@ fn only_the_first_of_three_gets_the_success() {
 }
 
 #[test]
-fn the_copys_retry_is_withheld_until_a_different_call() {
+fn the_copys_retry_is_withheld_until_a_different_call_and_ten_seconds() {
     let setup = Setup::new();
     let mut guard = setup.start(&[]);
     let (first, request) = guard.forwarded("send", &mail("hi"));
@@ -50,6 +50,8 @@ fn the_copys_retry_is_withheld_until_a_different_call() {
     elsewhere.completes("send", &mail("hi"), &success("item 2"));
     elsewhere.assert_quiet();
     guard.completes("send", &mail("other"), &success("item 3"));
+    guard.assert_quiet();
+    setup.pass_seconds(10);
 
     assert!(guard.forwards("send", &mail("hi")));
 }

@@ -21,6 +21,8 @@ pub(crate) const TIMEOUT: Duration = Duration::from_secs(120);
 pub(crate) const ONCE: &str = "call the tool again, and it will be sent";
 /// Part of the repeated warning, after which the call is still withheld.
 pub(crate) const REPEATED: &str = "a repeat gets this warning again";
+/// Part of the short warning, after which the call is withheld at least once more.
+pub(crate) const SHORT: &str = "call the tool again. At most";
 /// The advice for a person who is about to look for an effect.
 pub(crate) const WAIT: &str = "wait for slow requests and for the service's search";
 /// A server that relays to the test, through the socket that it inherits as standard error.
@@ -83,7 +85,7 @@ impl Setup {
     /// Makes the calls in the journal older, with their warnings.
     pub(crate) fn pass_seconds(&self, seconds: i64) {
         let statement = "UPDATE calls SET started_at = started_at - ?1, requested_at = requested_at - ?1, \
-            replay_until = replay_until - ?1, \
+            replay_until = replay_until - ?1, seen_at = seen_at - ?1, \
             held_until = held_until - ?1, task_expires_at = task_expires_at - ?1, deadline = max(0, deadline - ?1), \
             warnings = (SELECT json_group_array(json_set(value, '$.at', value ->> 'at' - ?1)) \
                 FROM json_each(warnings))";
@@ -366,6 +368,13 @@ pub(crate) fn tools() -> Value {
         { "name": "log", "inputSchema": plain, "outputSchema": { "type": "object" } },
         { "name": "note", "inputSchema": plain, "outputSchema": wrapped },
         { "name": "pop", "inputSchema": plain, "outputSchema": { "type": ["string", "null"] } },
+        { "name": "next_task", "inputSchema": plain },
+        { "name": "export", "inputSchema": plain },
+        { "name": "query", "inputSchema": plain },
+        { "name": "build", "inputSchema": plain },
+        { "name": "get_job", "inputSchema": plain },
+        { "name": "get_page", "inputSchema": plain, "annotations": { "idempotentHint": true } },
+        { "name": "list_item", "inputSchema": plain, "annotations": { "readOnlyHint": false } },
         { "name": "read", "inputSchema": plain, "annotations": { "readOnlyHint": true } },
         { "name": "set", "inputSchema": plain, "annotations": { "idempotentHint": true } },
     ] })

@@ -8,7 +8,7 @@ use std::process::Command;
 use rusqlite::Connection;
 use serde_json::json;
 
-use crate::guard::harness::{Guard, REPEATED, Setup, assert_error, assert_replay, failure, mail, success};
+use crate::guard::harness::{Guard, ONCE, REPEATED, SHORT, Setup, assert_error, assert_replay, failure, mail, success};
 use crate::support;
 
 /// Leaves a closed journal with one unknown call.
@@ -315,7 +315,7 @@ fn a_version_4_journal_is_upgraded_whole() {
 /// Release 0.1.13 wrote the fixture in the directory `/` with only the variable `PATH`, and was then killed. Never
 /// regenerate it.
 #[test]
-fn the_calls_of_the_last_version_4_release_get_the_repeated_warning() {
+fn the_calls_of_the_last_version_4_release_hold_back_their_repeats() {
     let setup = with_fixture("journal-c728acd9.db");
     let listed: Vec<_> = setup.unresolved().iter().map(|call| call["id"].clone()).collect();
     assert_eq!(listed, ["1", "5"]);
@@ -332,15 +332,77 @@ fn the_calls_of_the_last_version_4_release_get_the_repeated_warning() {
 
     assert_error(&same.intercepted("send", &mail("ambiguous")), &["unknown: escalate"]);
     for _ in 0..2 {
-        assert_error(&same.intercepted("send", &mail("hidden")), &["hides its cause", REPEATED]);
         assert_error(&next_release.intercepted("send", &mail("ambiguous")), &[REPEATED]);
         assert_error(&next_release.intercepted("log", &mail("running")), &[REPEATED]);
     }
+    assert_error(&same.intercepted("send", &mail("hidden")), &["hides its cause", ONCE]);
     assert_error(&same.intercepted("note", &mail("other")), &["was stopped"]);
     same.completes("read", &json!({}), &success("no mail"));
     for (tool, text) in [("send", "hidden"), ("order", "warned")] {
         same.completes(tool, &mail(text), &success("sent"));
     }
+}
+
+/// Moves every time in the journal forward, so that its last call has just started.
+fn make_recent(setup: &Setup) {
+    let journal = Connection::open(setup.journal()).unwrap();
+    let age = "SELECT unixepoch() * 1000000 - max(started_at) - 5000000 FROM calls";
+    let age_micros: i64 = journal.query_row(age, [], |row| row.get(0)).unwrap();
+    for column in
+        query(setup, "SELECT name FROM pragma_table_info('calls') WHERE name GLOB '*_at' OR name GLOB '*_until'")
+    {
+        let shift = format!("UPDATE calls SET {column} = {column} + ? WHERE {column} BETWEEN 1e15 AND 4e15");
+        journal.execute(&shift, [age_micros]).unwrap();
+    }
+    let shift = "UPDATE calls SET warnings = \
+        (SELECT json_group_array(json_set(value, '$.at', value ->> 'at' + ?)) FROM json_each(warnings))";
+    journal.execute(shift, [age_micros]).unwrap();
+}
+
+/// Release 0.2.0 wrote the fixture in the directory `/` with only the variable `PATH`, and was then killed. It had given
+/// the repeated warning about calls 3 to 5. Never regenerate it.
+#[test]
+fn a_version_5_journal_keeps_its_format_and_its_warnings() {
+    const SCHEMA: &str = "SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL UNION ALL SELECT '' || user_version FROM pragma_user_version";
+    let setup = with_fixture("journal-a3f025d90.db");
+    make_recent(&setup);
+    let schema = query(&setup, SCHEMA);
+    let mut program = setup.program();
+    program.current_dir("/").env_clear().env("PATH", "/usr/bin:/bin").arg("--journal").arg(setup.journal());
+    let mut guard = Guard::spawn(program, &[], "server").listed();
+
+    assert_error(&guard.intercepted("log", &mail("ambiguous")), &["unknown: escalate"]);
+    assert_error(&guard.intercepted("send", &mail("hidden")), &["hides its cause", REPEATED]);
+    assert_error(&guard.intercepted("export", &mail("copied")), &["exported", REPEATED]);
+    // The export has succeeded since this call's vague error.
+    guard.completes("order", &mail("vague"), &success("ordered"));
+    // A name that reads needs no more than the one warning that it has had.
+    guard.completes("build", &mail("hidden"), &success("built"));
+
+    // A guard of 0.2.0 can go on using the journal.
+    assert_eq!(query(&setup, SCHEMA), schema);
+}
+
+/// A guard of 0.2.0 knows only these members of a warning, and drops the others when it saves a record.
+#[test]
+fn a_guard_of_0_2_0_takes_a_short_warning_for_a_repeated_one() {
+    const MEMBERS: &str = "SELECT json_array(json_type(value, '$.process'), json_type(value, '$.directory'), \
+        value -> 'is_repeat', value -> 'is_foreign', value -> 'awaits_other_call', json_type(value, '$.at')) \
+        FROM calls, json_each(warnings)";
+    const SAVE: &str = "UPDATE calls SET warnings = (SELECT json_group_array( \
+        json_remove(value, '$.is_short', '$.is_to_copy', '$.withheld_repeats')) FROM json_each(warnings))";
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    guard.completes("send", &mail("hi"), &failure("Error: Function failed."));
+    assert_error(&guard.intercepted("send", &mail("hi")), &[SHORT]);
+    guard.assert_quiet();
+    assert_eq!(query(&setup, MEMBERS), [r#"["integer","integer",true,false,true,"integer"]"#]);
+
+    Connection::open(setup.journal()).unwrap().execute(SAVE, []).unwrap();
+
+    assert_error(&guard.intercepted("send", &mail("hi")), &[REPEATED]);
+    guard.reads();
+    assert!(guard.forwards("send", &mail("hi")));
 }
 
 /// Release 6a7b9910 wrote the fixture in the directory `/` with only the variable `PATH`. The result of its one call

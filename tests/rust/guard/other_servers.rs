@@ -33,7 +33,8 @@ fn the_repeat_of_an_unknown_call_gets_the_repeated_warning_under_any_option() {
             new.reads();
 
             for warning in warnings {
-                assert_error(&warning, &["a server with another command", REPEATED, "guard resolve 1 "]);
+                assert_error(&warning, &["a server with another command", REPEATED, "guard list --journal"]);
+                assert!(!warning.to_string().contains("guard resolve"), "{warning}");
                 assert!(!warning.to_string().contains("quoted"), "{warning}");
             }
             assert!(new.forwards("pay", &payment()), "{options:?}");

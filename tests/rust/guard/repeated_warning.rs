@@ -121,7 +121,6 @@ fn the_repeat_is_released_ten_minutes_after_the_first_warning() {
     for doubt in &DOUBTS {
         let (setup, mut guard) = in_doubt(doubt);
         guard.assert_quiet();
-        setup.pass_minutes(30);
 
         for minutes in [0, 5, 4] {
             setup.pass_minutes(minutes);

@@ -95,16 +95,16 @@ fn a_late_warning_says_that_it_will_be_repeated() {
 }
 
 #[test]
-fn a_vague_error_costs_one_warning_at_any_age() {
+fn a_vague_error_costs_a_tool_that_does_not_create_one_warning_at_any_age() {
     for minutes in [0, 60] {
         let setup = Setup::new();
         let mut guard = setup.start(&[]);
-        guard.completes("send", &mail("hi"), &failure("Build failed"));
+        guard.completes("export", &mail("hi"), &failure("Build failed"));
         guard.assert_quiet();
         setup.pass_minutes(minutes);
 
-        assert_error(&guard.intercepted("send", &mail("hi")), &["without a cause", ONCE]);
-        assert!(guard.forwards("send", &mail("hi")));
+        assert_error(&guard.intercepted("export", &mail("hi")), &["without a cause", ONCE]);
+        assert!(guard.forwards("export", &mail("hi")));
     }
 }
 

@@ -167,8 +167,16 @@ impl<Message> Admission<'_, Message> {
             Some(binding) if binding.is_copy() => (None, Some(binding.send_id.call)),
             binding => (binding.map(|binding| binding.send_id.call), None),
         };
-        let client = self.settings.client;
-        DecisionInput { new_request, client, safety, has_time_to_wait, already_awaited_call, call_awaited_as_copy }
+        let Settings { client, client_timeout_micros, .. } = self.settings;
+        DecisionInput {
+            new_request,
+            client,
+            safety,
+            client_timeout_micros,
+            has_time_to_wait,
+            already_awaited_call,
+            call_awaited_as_copy,
+        }
     }
 
     /// Makes the request wait for the earlier call. `sharing` says whether the request then gets that call's result.

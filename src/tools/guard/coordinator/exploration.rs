@@ -48,6 +48,7 @@ use self::observer::ResponseKind;
 use self::world::World;
 use crate::guard::decision::SafetyOptions;
 use crate::guard::record::Resolution;
+use crate::guard::tool_kind::ToolKind;
 
 /// Events refer to requests, open sends and writes by their index, from 0.
 #[derive(Clone, Copy, Debug)]
@@ -111,6 +112,7 @@ struct Setup {
     requests_max: usize,
     guard_count: usize,
     safety: SafetyOptions,
+    tool_kind: ToolKind,
     /// Whether a reply after the client's timeout counts as read, unless the client cancels its request.
     assumes_late_replies_are_read: bool,
     /// Whether the two guards run in different working directories, as for two projects. They must then share no
@@ -157,11 +159,13 @@ fn explore_from_start(promised: Setup, actual: Setup) -> Result<usize, String> {
     explore(&World::new(promised, actual), &mut Vec::new(), &mut HashSet::new())
 }
 
-/// One guard without options. Only the tests in [`defects`] use this `requests_max`, and the others set their own.
+/// One guard without options, for a tool that creates. Only the tests in [`defects`] use this `requests_max`, and the
+/// others set their own.
 const DEFAULT: Setup = Setup {
     requests_max: 3,
     guard_count: 1,
     safety: SafetyOptions { trust_keys: false, is_strict: false },
+    tool_kind: ToolKind::Creates,
     assumes_late_replies_are_read: true,
     has_two_directories: false,
     has_two_environments: false,
@@ -178,7 +182,11 @@ const KNOWS_CLIENT_TIMEOUT: Setup = Setup { assumes_late_replies_are_read: false
 /// `--trust-keys`: a call without a result may be resent under its first idempotency key.
 const TRUSTING_KEYS: Setup = Setup { safety: SafetyOptions { trust_keys: true, is_strict: false }, ..DEFAULT };
 /// `--strict`: a possible retry needs a person's decision, and not just a warning.
-const STRICT: Setup = Setup { safety: SafetyOptions { trust_keys: false, is_strict: true }, ..KNOWS_CLIENT_TIMEOUT };
+const STRICT: Setup = Setup {
+    safety: SafetyOptions { trust_keys: false, is_strict: true },
+    tool_kind: ToolKind::Protected,
+    ..KNOWS_CLIENT_TIMEOUT
+};
 
 fn assert_two_guards_keep_promises(setup: Setup) {
     let requests_max = if std::env::var_os("RETRYSCOPE_EXHAUSTIVE").is_some() { 3 } else { 2 };
@@ -216,7 +224,7 @@ fn a_timeout_returned_as_a_result_needs_no_person_and_is_not_repeated_silently()
 }
 
 #[test]
-fn a_vague_error_costs_one_warning_unless_a_later_write_succeeds() {
+fn a_vague_error_holds_back_a_creation_unless_a_later_write_succeeds() {
     assert_one_guard_keeps_promises(Setup { timeout_response: ResponseKind::VagueError, ..DEFAULT });
 }
 
@@ -238,14 +246,15 @@ fn simultaneous_requests_never_get_more_successes_than_effects() {
 }
 
 #[test]
-fn a_slow_reply_to_the_python_sdk_costs_its_repeat_one_warning() {
+fn a_slow_reply_to_the_python_sdk_holds_back_its_repeat() {
+    assert_one_guard_keeps_promises(Setup { may_time_out_early: true, ..DEFAULT });
     for safety in [DEFAULT, STRICT] {
         assert_explored(Setup { requests_max: 2, guard_count: 2, may_time_out_early: true, ..safety });
     }
 }
 
 #[test]
-fn guards_for_two_servers_share_only_the_repeated_warning() {
+fn guards_for_two_servers_share_only_warnings() {
     assert_two_guards_keep_promises(Setup { has_two_servers: true, ..DEFAULT });
     for safety in [DEFAULT, TRUSTING_KEYS, STRICT] {
         assert_explored(Setup { requests_max: 2, guard_count: 2, has_two_servers: true, has_read: true, ..safety });
@@ -272,4 +281,33 @@ fn with_trusted_keys_every_repeat_has_the_first_key() {
 #[test]
 fn a_strict_guard_sends_no_possible_retry_until_a_person_decides() {
     assert_two_guards_keep_promises(STRICT);
+}
+
+/// The other tests are for a tool that creates. These are the situations in which a tool's kind matters.
+fn assert_promises_are_kept_for(tool_kind: ToolKind) {
+    let setup = Setup { tool_kind, ..DEFAULT };
+    for situation in [
+        Setup { timeout_response: ResponseKind::HiddenCause, stops_through_sdk: true, ..setup },
+        Setup { timeout_response: ResponseKind::VagueError, may_time_out_early: true, ..setup },
+        Setup { has_simultaneous_requests: true, ..setup },
+    ] {
+        assert_one_guard_keeps_promises(situation);
+        assert_explored(Setup { requests_max: 2, guard_count: 2, has_read: true, ..situation });
+    }
+    assert_explored(Setup { requests_max: 2, guard_count: 2, has_two_servers: true, has_read: true, ..setup });
+}
+
+#[test]
+fn a_tool_that_takes_keeps_the_promises() {
+    assert_promises_are_kept_for(ToolKind::Takes);
+}
+
+#[test]
+fn a_tool_that_reads_by_name_keeps_the_promises() {
+    assert_promises_are_kept_for(ToolKind::Reads);
+}
+
+#[test]
+fn a_tool_of_any_other_name_keeps_the_promises() {
+    assert_promises_are_kept_for(ToolKind::Other);
 }

@@ -6,7 +6,7 @@
 
 use crate::guard::decision::{WithheldUntil, WithholdReason};
 use crate::guard::record::{
-    Client, END_OF_TIME, MessageNumber, RecordChange, ReplyTiming, State, Timestamp, WarningKind,
+    Client, END_OF_TIME, MessageNumber, RecordChange, ReplyTiming, State, Timestamp, WarningKind, WarningLevel,
 };
 use crate::guard::store::{JournalUpdate, RecordSelector};
 
@@ -87,11 +87,16 @@ impl ReplyReceipt {
 }
 
 fn warning_kind(reason: &WithholdReason) -> WarningKind {
-    if reason.withheld_until == WithheldUntil::OtherCallSent {
-        WarningKind::Repeated
+    let level = match reason.withheld_until {
+        WithheldUntil::OtherCallSent => WarningLevel::Repeated,
+        WithheldUntil::MoreWarnings(_) => WarningLevel::Short,
+        _ => WarningLevel::Once,
+    };
+    if reason.is_copy {
+        WarningKind::Copy(level)
     } else if reason.relation.is_repeat() {
-        WarningKind::OnceToRepeat
+        WarningKind::Repeat(level)
     } else {
-        WarningKind::OnceToRewording
+        WarningKind::Rewording
     }
 }

@@ -10,6 +10,7 @@ use super::{CallBinding, Coordinator, PendingRequest, ProxyAction, ReplyContent,
 use crate::guard::decision::ResultSharing;
 use crate::guard::record::{MessageNumber, RecordChange, SendOutcome, State, Timestamp};
 use crate::guard::store::{Durability, JournalStore, JournalUpdate};
+use crate::guard::tool_kind::ToolKind;
 
 /// What the end of a send means for a request that has no reply yet.
 enum NextStep {
@@ -27,10 +28,14 @@ impl<Message: Clone> Coordinator<Message> {
         &mut self,
         store: &mut impl JournalStore,
         send_id: SendId,
+        tool_kind: ToolKind,
         outcome: SendOutcome,
         response: Option<&str>,
         now: Timestamp,
     ) -> Vec<ProxyAction<Message>> {
+        // A build often says no more than "Build failed", and the model then tries other arguments.
+        let is_ordinary_error = tool_kind == ToolKind::Reads && outcome == SendOutcome::VagueError;
+        let outcome = if is_ordinary_error { SendOutcome::Failed } else { outcome };
         let state = outcome.state();
         let requests_to_answer = self.end_waits(send_id, state, response);
 
@@ -38,7 +43,8 @@ impl<Message: Clone> Coordinator<Message> {
         // client is about to get the result, a faster commit will do.
         let is_awaited = requests_to_answer.iter().any(|pending| now < pending.client_deadline);
         let durability = if is_awaited { Durability::SurvivesProcessCrash } else { Durability::SurvivesPowerLoss };
-        let change = RecordChange::SendEnded { send_number: MessageNumber::Exactly(send_id.send_number), outcome };
+        let send_number = MessageNumber::Exactly(send_id.send_number);
+        let change = RecordChange::SendEnded { send_number, outcome, tool_kind: Some(tool_kind) };
         let update = JournalUpdate::for_call(send_id.call, change);
         self.commit_or_queue(store, durability, [JournalUpdate { response: response.map(str::to_owned), ..update }]);
 

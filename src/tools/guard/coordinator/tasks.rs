@@ -79,7 +79,8 @@ impl<Message: Clone> Coordinator<Message> {
             request_number: MessageNumber::Latest,
             state: end.outcome.state(),
         };
-        let change = RecordChange::SendEnded { send_number: MessageNumber::Latest, outcome: end.outcome };
+        let change =
+            RecordChange::SendEnded { send_number: MessageNumber::Latest, outcome: end.outcome, tool_kind: None };
         let update = JournalUpdate { selector, change, response: Some(end.response) };
         // There is no need to wait for the disk, because the client is about to get this result. If a power loss erased
         // the update, the call's outcome would count as unknown, which cannot cause a duplicate.

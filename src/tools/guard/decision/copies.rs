@@ -3,11 +3,16 @@
 use super::sharing::has_no_conflicting_answers;
 use super::{DecisionInput, EarlierCall};
 use crate::guard::record::State;
+use crate::guard::tool_kind::ToolKind;
 
 impl DecisionInput<'_> {
     /// `earlier` must be a call that the new request repeats in the same directory.
     pub(super) fn is_copy_of(&self, earlier: &EarlierCall) -> bool {
         let record = &earlier.record;
+        // Pollers that collide are content with one result.
+        if self.new_request.tool_kind == ToolKind::Reads {
+            return false;
+        }
         // With `--identity` or an equal key, the user or the client says that both requests mean one operation. A key
         // that the guard has generated is never equal.
         let has_same_key = record.key.is_some() && self.new_request.key == record.key;

@@ -13,6 +13,7 @@ pub(super) const PRESUMED_TASK_DURATION: i64 = REPLAY_PERIOD;
 
 /// An earlier call, with the facts that depend on the time and on which processes are alive.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub(in crate::guard) struct EarlierCall {
     pub(in crate::guard) record: Record,
     /// The current state. Unlike `record.state`, it is `Unknown` for a running call whose guard has died.
@@ -23,6 +24,8 @@ pub(in crate::guard) struct EarlierCall {
     pub(in crate::guard) has_lost_its_request: bool,
     /// Whether the call went to a server with another command line, which may be an earlier release of this one.
     pub(in crate::guard) is_on_other_server: bool,
+    /// Whether the guard that sent the call still runs.
+    pub(in crate::guard) is_sender_alive: bool,
 }
 
 impl EarlierCall {

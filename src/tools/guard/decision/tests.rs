@@ -34,7 +34,7 @@ const TRUSTING: SafetyOptions = SafetyOptions { trust_keys: true, ..DEFAULT_SAFE
 
 /// The request is not sent, and gets a warning about call 7. `withheld_until` says when asking again will succeed.
 fn withhold(relation: RelationToEarlierCall, withheld_until: WithheldUntil) -> Decision {
-    Decision::WithholdAndWarn(vec![WithholdReason { earlier_call: 7, relation, withheld_until }])
+    Decision::WithholdAndWarn(vec![WithholdReason { earlier_call: 7, relation, withheld_until, is_copy: false }])
 }
 
 fn warn_repeat() -> Decision {
@@ -68,6 +68,7 @@ fn decide(operation: &str, client: Client, safety: SafetyOptions, earlier: &Earl
         new_request: &request,
         client,
         safety,
+        client_timeout_micros: 59 * SECOND,
         has_time_to_wait: true,
         already_awaited_call: None,
         call_awaited_as_copy: None,
@@ -308,10 +309,10 @@ fn an_error_without_a_cause_leads_to_a_warning_whether_or_not_it_was_delivered()
 /// The client never learns the outcome, so the same arguments may be a retry at any time, even from elsewhere. Other
 /// arguments are weaker evidence, and are suspected only during the period.
 #[test]
-fn after_its_warning_period_an_error_without_a_cause_affects_only_repeats() {
+fn after_its_warning_period_an_error_without_a_cause_costs_only_a_repeat_one_warning() {
     let expected = Expected {
-        repeat: warn_repeatedly(),
-        repeat_with_trusted_keys: warn_repeatedly(),
+        repeat: warn_repeat(),
+        repeat_with_trusted_keys: warn_repeat(),
         other_arguments: SEND_AS_NEW_WRITE,
         repeat_elsewhere: warn_other_directory(),
     };

@@ -9,8 +9,7 @@
 //! | 1. repeats an operation that `--identity` allows only once | a person finds that call 7 had no effect |
 //! | 2. comes from a client in doubt, under `--strict` | a person has checked call 7 |
 //! | 3. repeats work that is still going on | call 7 ends |
-//! | 4. repeats a call after which a loop is likely to retry blindly | a different call is sent, or 10 minutes pass |
-//! | 5. may be a retry for any other reason | the client has had one warning |
+//! | 4. may be a retry for any other reason | the warning that [`warning_for`] chooses has ended |
 //!
 //! A withheld request is answered, and never queued. The last column, [`WithheldUntil`], says when the client can get
 //! through by asking again.
@@ -20,8 +19,13 @@
 //! another project, and is less likely to be a retry.
 
 use super::RelationToEarlierCall::{self, RepeatInSameDirectory, RepeatOnOtherServer};
+use super::warning_table::{Suspicion, warning_for};
 use super::{Decision, DecisionInput, EarlierCall};
-use crate::guard::record::{CallId, Record, State};
+use crate::guard::record::{CallId, Record, State, WarningLevel};
+use crate::guard::tool_kind::ToolKind;
+
+/// How many repeats the short warning withholds. A loop of three attempts then ends without a duplicate.
+const SHORT_WARNING_REPEATS: u8 = 2;
 
 /// A reason to withhold the new request: it may be a retry of `earlier_call`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -29,16 +33,20 @@ pub(in crate::guard) struct WithholdReason {
     pub(in crate::guard) earlier_call: CallId,
     pub(in crate::guard) relation: RelationToEarlierCall,
     pub(in crate::guard) withheld_until: WithheldUntil,
+    /// Whether the request is a [copy](crate::guard) of the earlier call.
+    pub(in crate::guard) is_copy: bool,
 }
 
-/// The event after which a withheld request is sent, if the client repeats it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+/// The event after which a withheld request is sent, if the client repeats it, from the soonest to the latest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(in crate::guard) enum WithheldUntil {
     /// The client has had one warning.
     ClientWarnedOnce,
     /// The client has had two warnings. The guard announces this instead of `ClientWarnedOnce` if the client has
     /// already timed out, and may never read the first warning.
     ClientWarnedTwice,
+    /// The client has had this many more warnings, unless `OtherCallSent` comes first. This is the short warning.
+    MoreWarnings(u8),
     /// The client has had a warning, and a different tool call has been sent, or 10 minutes have passed. Until then,
     /// the client gets the [repeated warning](crate::guard).
     OtherCallSent,
@@ -48,16 +56,6 @@ pub(in crate::guard) enum WithheldUntil {
     ResolvedByPerson,
     /// The request is never sent. The operation may run only once, and a person has confirmed that it did.
     Forever,
-}
-
-/// What the new request may be, which decides on its warning.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Suspicion {
-    None,
-    /// A retry, for which one warning is enough.
-    Retry,
-    /// A retry by code that may never read a warning, and would probably cause a duplicate.
-    BlindRetry,
 }
 
 impl DecisionInput<'_> {
@@ -76,7 +74,8 @@ impl DecisionInput<'_> {
             if self.has_time_to_wait && is_worth_waiting {
                 return Some(Decision::Wait);
             }
-            reasons.push(WithholdReason { earlier_call: earlier.record.id, relation, withheld_until });
+            let is_copy = self.is_copy_of_success(earlier, relation);
+            reasons.push(WithholdReason { earlier_call: earlier.record.id, relation, withheld_until, is_copy });
         }
         if reasons.is_empty() { None } else { Some(Decision::WithholdAndWarn(reasons)) }
     }
@@ -88,8 +87,7 @@ impl DecisionInput<'_> {
 
         // The two servers may have nothing in common but a tool's name, so no option makes this more than a warning.
         if relation == RepeatOnOtherServer {
-            let is_unknown = earlier.current_state == State::Unknown;
-            return self.warn(earlier, relation, if is_unknown { Suspicion::BlindRetry } else { Suspicion::None });
+            return self.warn_about_other_server(earlier);
         }
 
         // 1. With `--identity`, the user has said that the operation may run only once.
@@ -112,57 +110,108 @@ impl DecisionInput<'_> {
             return Some(WithheldUntil::EarlierCallEnds);
         }
 
-        // 4 and 5. Any other possible retry needs a warning. Even a client that is not in doubt may be retrying.
-        let is_repeat_here = relation == RepeatInSameDirectory;
-        let is_suspicious_repeat = is_repeat_here && (self.is_early_repeat(record) || self.is_invited_repeat(record));
-        let suspicion = if !is_client_in_doubt && !is_suspicious_repeat {
-            Suspicion::None
-        } else if is_repeat_here && self.must_stop_blind_retry(earlier) {
-            Suspicion::BlindRetry
+        // 4. Any other possible retry needs a warning. Even a client that is not in doubt may be retrying.
+        let suspicion = if relation == RepeatInSameDirectory {
+            let may_be_retry = is_client_in_doubt || self.is_early_repeat(record) || self.is_invited_repeat(record);
+            may_be_retry.then(|| self.suspicion_of_repeat(earlier))
         } else {
-            Suspicion::Retry
+            is_client_in_doubt.then_some(Suspicion::Ordinary)
         };
         self.warn(earlier, relation, suspicion)
     }
 
-    /// Chooses the warning, given the ones that the client has had.
+    /// The gravest reason to take a repeat from the same directory for a retry.
+    fn suspicion_of_repeat(&self, earlier: &EarlierCall) -> Suspicion {
+        let (record, state) = (&earlier.record, earlier.current_state);
+        if state.has_confirmed_effect() && !record.has_client_seen_result() {
+            Suspicion::UnseenEffect
+        } else if state == State::ErrorWithoutCause || record.was_cancelled_by_sdk {
+            Suspicion::HiddenCauseOrSdkCancellation
+        } else if self.is_copy_of(earlier) {
+            Suspicion::Copy
+        } else if state == State::VagueError || record.client_saw_success_late() {
+            Suspicion::VagueErrorOrLateSuccess
+        } else {
+            Suspicion::Ordinary
+        }
+    }
+
+    fn warn_about_other_server(&self, earlier: &EarlierCall) -> Option<WithheldUntil> {
+        let suspicion = match (earlier.current_state, earlier.is_sender_alive) {
+            (State::Unknown, true) => Some(Suspicion::UnknownOnLiveServer),
+            (State::Unknown, false) => Some(Suspicion::UnknownOnReplacedServer),
+            // "It took effect" must not release the loop that is being withheld.
+            (State::Applied, false) => None,
+            // Any other warning is about that server alone, unless the user has asked for caution.
+            _ if self.new_request.tool_kind == ToolKind::Protected => None,
+            _ => return None,
+        };
+        self.warn(earlier, RepeatOnOtherServer, suspicion)
+    }
+
+    /// Chooses the warning, given the ones that the client has had. Without a `suspicion`, only a warning that is still
+    /// in force withholds the request. For example, the retry of a copy comes after the client has seen the result.
     fn warn(
         &self,
         earlier: &EarlierCall,
         relation: RelationToEarlierCall,
-        suspicion: Suspicion,
+        suspicion: Option<Suspicion>,
     ) -> Option<WithheldUntil> {
         let record = &earlier.record;
         let arrived_at = self.new_request.arrived_at;
-        let was_followed = record.was_followed_by_other_call && record.is_from_directory(self.client.directory);
-        let needs_other_call = suspicion == Suspicion::BlindRetry && !was_followed;
+        let is_copy = self.is_copy_of_success(earlier, relation);
+        let is_from_this_directory = record.is_from_directory(self.client.directory);
+
+        // A loop makes no different call, so one warning is enough after such a call. A copy was made before it.
+        let was_followed = record.was_followed_by_other_call && is_from_this_directory && !is_copy;
+        let from_table = suspicion.and_then(|suspicion| warning_for(self.new_request.tool_kind, suspicion));
+        let needed = from_table.map(|level| if was_followed { WarningLevel::Once } else { level });
+        let level_max = self.strongest_warning(record, relation, suspicion);
 
         // A second "Hello" needs a warning in reply to "Hello". A warning in reply to "Hi" does not count.
         let Some(first_warning) = record.first_warning_to(self.client, relation.is_repeat(), arrived_at) else {
-            return match suspicion {
-                Suspicion::None => None,
-                Suspicion::BlindRetry if needs_other_call => Some(WithheldUntil::OtherCallSent),
-                Suspicion::BlindRetry | Suspicion::Retry => Some(WithheldUntil::ClientWarnedOnce),
+            return match needed?.min(level_max) {
+                WarningLevel::Once => Some(WithheldUntil::ClientWarnedOnce),
+                WarningLevel::Short => short_warning(0, is_copy),
+                WarningLevel::Repeated => Some(WithheldUntil::OtherCallSent),
             };
         };
+        if !relation.is_repeat() || arrived_at >= first_warning.repeated_until() {
+            return None;
+        }
 
-        // A repeated warning stays in force even without a suspicion, because the retry of a copy comes after the
-        // first request has seen the result. And a single warning becomes a repeated one if an SDK then cancels.
-        let has_new_cause = needs_other_call && record.is_from_directory(self.client.directory);
-        let is_in_force = first_warning.awaits_other_call || has_new_cause;
-        (relation.is_repeat() && is_in_force && arrived_at < first_warning.repeated_until())
-            .then_some(WithheldUntil::OtherCallSent)
+        // A single warning becomes a stronger one if, for example, an SDK then cancels.
+        let mut level = first_warning.level_in_force_at(arrived_at);
+        if is_from_this_directory && let Some(needed) = needed {
+            level = level.max(needed);
+        }
+        match level.min(level_max) {
+            WarningLevel::Once => None,
+            WarningLevel::Short => short_warning(first_warning.withheld_repeats, is_copy),
+            WarningLevel::Repeated => Some(WithheldUntil::OtherCallSent),
+        }
     }
 
-    /// Whether a suspicious repeat of `earlier` needs the repeated warning. Code retries after an error or its own
-    /// timeout, and in these cases the call has quite possibly taken effect.
-    fn must_stop_blind_retry(&self, earlier: &EarlierCall) -> bool {
-        let record = &earlier.record;
-        let is_unseen_effect = earlier.current_state.has_confirmed_effect() && !record.has_client_seen_result();
-        earlier.current_state == State::ErrorWithoutCause
-            || record.was_cancelled_by_sdk
-            || is_unseen_effect
-            || self.is_copy_of(earlier)
+    /// A limit that also applies to a warning in force, which a guard of another release may have given.
+    fn strongest_warning(
+        &self,
+        record: &Record,
+        relation: RelationToEarlierCall,
+        suspicion: Option<Suspicion>,
+    ) -> WarningLevel {
+        // Yesterday's error must not block today's job. But a known effect or an unknown call does not become harmless.
+        let can_expire = relation != RepeatOnOtherServer && suspicion != Some(Suspicion::UnseenEffect);
+        let has_expired =
+            can_expire && self.new_request.arrived_at >= record.loop_suspected_until(self.client_timeout_micros);
+        match self.new_request.tool_kind {
+            ToolKind::Reads => WarningLevel::Once,
+            ToolKind::Creates | ToolKind::Takes | ToolKind::Other if has_expired => WarningLevel::Once,
+            _ => WarningLevel::Repeated,
+        }
+    }
+
+    fn is_copy_of_success(&self, earlier: &EarlierCall, relation: RelationToEarlierCall) -> bool {
+        relation == RepeatInSameDirectory && earlier.current_state.may_be_success() && self.is_copy_of(earlier)
     }
 
     /// Whether the client asked again before it had the result, as when it requests "Hello" twice in parallel. A
@@ -179,4 +228,10 @@ impl DecisionInput<'_> {
             && self.is_in_warning_period(record)
             && !record.is_repeat_of_slow_call
     }
+}
+
+/// `None` once the short warning has withheld enough repeats. A copy does not count as one of them.
+fn short_warning(withheld_repeats: u8, is_copy: bool) -> Option<WithheldUntil> {
+    let remaining = SHORT_WARNING_REPEATS.checked_sub(withheld_repeats)?.checked_sub(u8::from(!is_copy))?;
+    Some(if remaining == 0 { WithheldUntil::ClientWarnedOnce } else { WithheldUntil::MoreWarnings(remaining) })
 }

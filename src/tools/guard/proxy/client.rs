@@ -107,13 +107,17 @@ impl Proxy<'_> {
                 RelayedRequest::Other
             } else {
                 // If this write succeeds, it may have fixed the errors that the client saw before `sent_at`.
-                RelayedRequest::IdempotentWrite { sent_at: arrived_at }
+                RelayedRequest::IdempotentWrite {
+                    sent_at: arrived_at,
+                    tool_kind: self.tool_catalog.kind(name, self.options),
+                }
             };
             return self.relay(message, kind);
         }
 
         let tool = self.tool_catalog.get(name).cloned().unwrap_or_default();
-        let request = ToolRequest::new(message, tool, self.options, arrived_at);
+        let tool_kind = self.tool_catalog.kind(name, self.options);
+        let request = ToolRequest::new(message, tool, tool_kind, self.options, arrived_at);
         // If the user's answer to a question is attached, record it first. If that fails, the client gets an error.
         let Some(request) = self.apply_attached_choice(request) else { return };
 

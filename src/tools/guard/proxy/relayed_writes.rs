@@ -11,6 +11,7 @@ use super::Proxy;
 use crate::evidence::reader::CallInfo;
 use crate::guard::outcome::classify;
 use crate::guard::record::{SendOutcome, Timestamp};
+use crate::guard::tool_kind::ToolKind;
 use crate::mcp::message::Message;
 
 /// A server need not respond to a cancelled write, so beyond this number the oldest one is forgotten.
@@ -50,12 +51,12 @@ impl Proxy<'_> {
     }
 
     /// A successful write may have fixed the cause of a failed call, and so ends its [warning period](crate::guard).
-    pub(super) fn lift_warnings_if_successful(&mut self, response: &Message, sent_at: Timestamp) {
+    pub(super) fn lift_warnings_if_successful(&mut self, response: &Message, sent_at: Timestamp, tool_kind: ToolKind) {
         let call_without_details = CallInfo::default();
         // Only success matters here, and `--strict` only changes how errors are read.
         let is_strict = false;
         if classify(response, call_without_details, is_strict) == SendOutcome::Success {
-            self.coordinator.note_relayed_success(&mut self.journal, sent_at);
+            self.coordinator.note_relayed_success(&mut self.journal, sent_at, tool_kind);
         }
     }
 }

@@ -37,8 +37,10 @@ impl Proxy<'_> {
             log_problem(&warning);
         }
 
-        if let Some(RelayedRequest::IdempotentWrite { sent_at }) = self.relayed_requests.remove(response.id()) {
-            self.lift_warnings_if_successful(&response, sent_at);
+        if let Some(RelayedRequest::IdempotentWrite { sent_at, tool_kind }) =
+            self.relayed_requests.remove(response.id())
+        {
+            self.lift_warnings_if_successful(&response, sent_at, tool_kind);
         }
 
         // A send also has one of the guard's ids, so sends must be checked first.
@@ -117,7 +119,8 @@ impl Proxy<'_> {
         let success = response.filter(|_| outcome.state().is_success());
         let marked = success.and_then(|response| self.mark_if_sent_twice(send, response));
         let text = marked.as_deref().or(response.map(|response| response.text.as_str()));
-        let actions = self.coordinator.finish_send(&mut self.journal, send.send_id, outcome, text, now());
+        let actions =
+            self.coordinator.finish_send(&mut self.journal, send.send_id, send.request.tool_kind, outcome, text, now());
         self.perform(actions);
     }
 

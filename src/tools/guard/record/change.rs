@@ -13,12 +13,13 @@
 use super::{
     Client, DirectoryId, GuardProcessId, Record, ReplyTiming, Resolution, SendOutcome, State, Timestamp, WarningKind,
 };
+use crate::guard::tool_kind::ToolKind;
 
 /// An event in the life of a call. Several guards share the journal, and `process` is the one that reports the event.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum RecordChange {
-    /// The server has responded, or no response will come.
-    SendEnded { send_number: MessageNumber, outcome: SendOutcome },
+    /// The server has responded, or no response will come. The end of a background task comes without a `tool_kind`.
+    SendEnded { send_number: MessageNumber, outcome: SendOutcome, tool_kind: Option<ToolKind> },
     /// A reply reached the client.
     ReplyDelivered { request_number: MessageNumber, reported_state: State, timing: ReplyTiming, at: Timestamp },
 
@@ -45,7 +46,7 @@ pub(in crate::guard) enum RecordChange {
     /// A different tool call was sent from this working directory, after this call had ended.
     OtherCallSent { directory: DirectoryId },
     /// Another write, from this working directory, has succeeded, and may have fixed the cause of this call's error.
-    LaterWriteSucceeded { directory: DirectoryId, sent_at: Timestamp },
+    LaterWriteSucceeded { directory: DirectoryId, sent_at: Timestamp, tool_kind: ToolKind },
 
     /// The client has asked about the call's task, and the task is still running.
     BackgroundTaskPolled {
@@ -82,7 +83,7 @@ impl Record {
     /// Returns `false`, and leaves the record as it is, if the change is out of date or does not concern this call.
     pub(in crate::guard) fn apply(&mut self, change: &RecordChange) -> bool {
         match *change {
-            RecordChange::SendEnded { send_number, ref outcome } => {
+            RecordChange::SendEnded { send_number, ref outcome, .. } => {
                 // The first success counts, whichever send it answers. Other outcomes must be for the latest send.
                 if !self.accepts_outcome(send_number.resolve(self.latest_send_number), outcome) {
                     return false;
@@ -126,8 +127,8 @@ impl Record {
 
             RecordChange::ClientWarned { client, kind, at } => self.add_warning(client, kind, at),
             RecordChange::OtherCallSent { directory } => return self.note_other_call_sent(directory),
-            RecordChange::LaterWriteSucceeded { directory, sent_at } => {
-                if !self.is_warning_period_ended_by_write(directory, sent_at) {
+            RecordChange::LaterWriteSucceeded { directory, sent_at, tool_kind } => {
+                if !self.is_warning_period_ended_by_write(directory, sent_at, tool_kind) {
                     return false;
                 }
                 self.warning_period_ends_at = None;

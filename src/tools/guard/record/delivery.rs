@@ -12,6 +12,7 @@
 //! | "Error executing tool" | No | Yes | gets a warning at any time | gets a warning in the period |
 
 use super::{DirectoryId, END_OF_TIME, Record, SECOND, State, Timestamp};
+use crate::guard::tool_kind::ToolKind;
 
 const WARNING_PERIOD: i64 = 600 * SECOND;
 
@@ -106,9 +107,18 @@ impl Record {
         &self,
         write_directory: DirectoryId,
         write_sent_at: Timestamp,
+        write_kind: ToolKind,
     ) -> bool {
         // Another write cannot fix unfinished work or a malformed result.
         if matches!(self.state, State::RepliedStillRunning | State::SucceededButSdkMayThrow) {
+            return false;
+        }
+        // A model often looks something up before it retries. That fixes nothing, and must not let a creation through
+        // unless its error was an ordinary one.
+        if write_kind == ToolKind::Reads
+            && self.state != State::Failed
+            && ToolKind::of_name(&self.tool) == ToolKind::Creates
+        {
             return false;
         }
         // A write that was sent before the client saw the error cannot be the client's fix for it.

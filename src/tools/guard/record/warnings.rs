@@ -5,7 +5,8 @@
 //! 7's record keeps that [`Warning`], so that the client gets through if it tries again.
 //!
 //! Trying again is not enough after the [repeated warning](crate::guard), which stays *in force* until a different
-//! tool call is sent from the client's directory, or for [`REPEATED_WARNING_PERIOD`].
+//! tool call is sent from the client's directory, or for [`REPEATED_WARNING_PERIOD`]. So does the short warning, which
+//! also counts the repeats that it has withheld.
 //!
 //! A model that polls a slow tool is warned only once: see [`Record::inherit_repeat_warnings`].
 
@@ -15,23 +16,37 @@ use super::{Client, DirectoryId, EXITED_PROCESS, GuardProcessId, Record, SECOND,
 
 /// The longest time for which a repeat gets the repeated warning, counted from the first one.
 const REPEATED_WARNING_PERIOD: i64 = 600 * SECOND;
+/// For this long, a different call does not end the warning to a copy. A doubled call in a retry loop would otherwise
+/// run twice whenever there is other traffic.
+const COPY_HOLD: i64 = 10 * SECOND;
 
 /// The list needs a limit, because some clients start a new guard process for each request. Dropping the oldest warning
 /// at worst warns a client twice.
 const WARNINGS_MAX: usize = 16;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(in crate::guard) enum WarningKind {
-    /// One warning, to a request with other arguments.
-    OnceToRewording,
-    /// One warning, to a request with the same arguments.
-    OnceToRepeat,
-    /// The repeated warning, which only a request with the same arguments gets.
+/// How hard the guard resists a repeat, from the weakest warning to the strongest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(in crate::guard) enum WarningLevel {
+    Once,
+    Short,
     Repeated,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(in crate::guard) enum WarningKind {
+    /// One warning, to a request with other arguments.
+    Rewording,
+    /// To a request with the same arguments, unless it is a copy.
+    Repeat(WarningLevel),
+    Copy(WarningLevel),
+}
+
 /// Who was warned, and when. The journal stores this as JSON.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+///
+/// A guard of 0.2.0 may share the journal. It drops `is_short`, `is_to_copy` and `withheld_repeats` when it saves a
+/// record, which turns a short warning into a repeated one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a member of the stored JSON")]
 pub(in crate::guard) struct Warning {
     pub(in crate::guard) process: GuardProcessId,
     /// The guard's working directory. `None` in a journal of format version 1.
@@ -41,9 +56,17 @@ pub(in crate::guard) struct Warning {
     /// Whether the warned client had other environment variables than the call. Earlier releases did not store this.
     #[serde(default, rename = "is_foreign")]
     pub(in crate::guard) has_other_environment: bool,
-    /// Whether this is a repeated warning that no different call has followed yet.
+    /// Whether this is a short or repeated warning that no different call has followed yet.
     #[serde(default)]
     pub(in crate::guard) awaits_other_call: bool,
+    #[serde(default)]
+    pub(in crate::guard) is_short: bool,
+    /// Whether this is a short or repeated warning to a copy.
+    #[serde(default)]
+    pub(in crate::guard) is_to_copy: bool,
+    /// How many of the client's repeats have had a warning, not counting copies.
+    #[serde(default)]
+    pub(in crate::guard) withheld_repeats: u8,
     pub(in crate::guard) at: Timestamp,
 }
 
@@ -51,6 +74,24 @@ impl Warning {
     /// If this warning is repeated, the time at which it ends even without a different call.
     pub(in crate::guard) const fn repeated_until(self) -> Timestamp {
         self.at + REPEATED_WARNING_PERIOD
+    }
+
+    /// When a short or repeated warning ends, if no further call is sent.
+    fn in_force_until(self) -> Option<Timestamp> {
+        if self.awaits_other_call {
+            Some(self.repeated_until())
+        } else {
+            self.is_to_copy.then_some(self.at + COPY_HOLD)
+        }
+    }
+
+    /// `Once` if this warning no longer withholds anything.
+    pub(in crate::guard) fn level_in_force_at(self, at: Timestamp) -> WarningLevel {
+        match self.in_force_until() {
+            Some(end) if at < end && self.is_short => WarningLevel::Short,
+            Some(end) if at < end => WarningLevel::Repeated,
+            _ => WarningLevel::Once,
+        }
     }
 }
 
@@ -90,10 +131,15 @@ impl Record {
         self.warnings_given.iter().find(counts_for_all).map(|warning| warning.at)
     }
 
-    /// When the last repeated warning that is still in force ends.
+    /// When the last short or repeated warning ends.
     pub(in crate::guard) fn repeated_warnings_end_at(&self) -> Option<Timestamp> {
-        let in_force = self.warnings_given.iter().filter(|warning| warning.awaits_other_call);
-        in_force.map(|warning| warning.repeated_until()).max()
+        self.warnings_given.iter().filter_map(|warning| warning.in_force_until()).max()
+    }
+
+    /// Until when a repeat may come from the loop that made this call. That loop starts to retry at the reply, or else
+    /// at its timeout.
+    pub(in crate::guard) fn loop_suspected_until(&self, client_timeout_micros: i64) -> Timestamp {
+        self.reply_delivered_at().unwrap_or(self.started_at + client_timeout_micros) + REPEATED_WARNING_PERIOD
     }
 
     /// Returns whether the record has changed.
@@ -109,11 +155,20 @@ impl Record {
     }
 
     pub(super) fn add_warning(&mut self, client: Client, kind: WarningKind, at: Timestamp) {
-        let is_repeat = kind != WarningKind::OnceToRewording;
-        // Only the client's first warning counts, and later ones could push it out of the list.
-        if self.first_warning_to(client, is_repeat, at).is_some() {
+        let (is_repeat, is_copy, level) = match kind {
+            WarningKind::Rewording => (false, false, WarningLevel::Once),
+            WarningKind::Repeat(level) => (true, false, level),
+            WarningKind::Copy(level) => (true, true, level),
+        };
+        let withheld_repeats = u8::from(is_repeat && !is_copy);
+
+        // Only the client's first warning is kept, because later ones could push it out of the list.
+        let first = self.first_warning_to(client, is_repeat, at);
+        if let Some(first) = self.warnings_given.iter_mut().find(|warning| Some(**warning) == first) {
+            first.withheld_repeats = first.withheld_repeats.saturating_add(withheld_repeats);
             return;
         }
+
         if self.warnings_given.len() == WARNINGS_MAX {
             self.warnings_given.remove(0);
         }
@@ -123,7 +178,10 @@ impl Record {
             directory: Some(client.directory),
             is_repeat,
             has_other_environment,
-            awaits_other_call: kind == WarningKind::Repeated,
+            awaits_other_call: level > WarningLevel::Once,
+            is_short: level == WarningLevel::Short,
+            is_to_copy: is_copy && level > WarningLevel::Once,
+            withheld_repeats,
             at,
         });
     }
@@ -137,7 +195,8 @@ impl Record {
     pub(in crate::guard) fn inherit_repeat_warnings(&mut self, previous_poll: &Self, client: Client) {
         let repeat_warnings = previous_poll.warnings_to(client).filter(|warning| warning.is_repeat);
         // `has_other_environment` now compares the warned client with the new call, which that client has made itself.
-        let inherit = |warning| Warning { has_other_environment: false, awaits_other_call: false, ..warning };
+        let inherit =
+            |warning| Warning { has_other_environment: false, awaits_other_call: false, is_to_copy: false, ..warning };
         self.warnings_given = repeat_warnings.map(inherit).collect();
     }
 

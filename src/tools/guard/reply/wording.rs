@@ -11,17 +11,18 @@
 
 mod blocking_call;
 
+use std::cmp::Reverse;
 use std::fmt::Write as _;
 use std::path::Path;
 
 use chrono::{DateTime, SecondsFormat};
 use serde_json::Value;
 
-use self::blocking_call::describe_blocking_call;
 pub(in crate::guard) use self::blocking_call::question_text;
+use self::blocking_call::{describe_blocking_call, is_about_copy};
 use crate::evidence::guard_reply::{CALL_NOT_SENT, ESCALATE, LISTED_CALLS_MAX, SAME_AS_EARLIER};
 use crate::guard::coordinator::{BlockingCall, CallLabel, ReplyContent};
-use crate::guard::decision::{WithheldUntil, WithholdReason};
+use crate::guard::decision::{RelationToEarlierCall, WithheldUntil, WithholdReason};
 use crate::guard::error::{journal_option, printable_path};
 use crate::guard::outcome::response_text;
 use crate::guard::record::{CallId, SECOND, now};
@@ -88,10 +89,17 @@ fn next_step(blocking_calls: &[BlockingCall], is_repeat: bool, journal_path: &Pa
             "If {risk}, tell the user instead. Otherwise call the tool again. This warning comes after a long wait, so \
             you will get it once more before the call is sent."
         ),
+        Some((WithheldUntil::MoreWarnings(count), _)) => format!(
+            "If {risk}, tell the user instead. Otherwise call the tool again. At most {count} more {} before the call is \
+            sent.",
+            if count == 1 { "warning follows" } else { "warnings follow" }
+        ),
         // This must not suggest other arguments. They would be sent, and could cause the duplicate.
         Some((WithheldUntil::OtherCallSent, _)) => format!(
             "If {risk}, tell the user instead. Otherwise look up the current state with a tool that only reads, and \
-            then decide. Until then, a repeat gets this warning again, for up to 10 minutes.{}",
+            then decide. The lookup must go through the guard, so use a tool of this MCP server. Until then, a repeat \
+            gets this warning again, for up to 10 minutes.{}{}",
+            if blocking_calls.iter().any(is_about_copy) { " A lookup does not end it in the first 10 s." } else { "" },
             release_by_person(blocking_calls, journal_path).unwrap_or_default()
         ),
         Some((WithheldUntil::EarlierCallEnds, _)) => {
@@ -118,6 +126,13 @@ fn release_by_person(blocking_calls: &[BlockingCall], journal_path: &Path) -> Op
         if blocking.earlier.current_state.is_success() {
             return None;
         }
+        // The user would look for the effect on this server, find none, and release a duplicate on the other one.
+        if blocking.reason.relation == RelationToEarlierCall::RepeatOnOtherServer {
+            let option = journal_option(journal_path);
+            return Some(format!(
+                " To list unknown calls with their servers, the user can run: retryscope guard list {option}"
+            ));
+        }
         _ = write!(ids, "{} ", blocking.reason.earlier_call);
     }
     Some(format!(
@@ -127,17 +142,9 @@ fn release_by_person(blocking_calls: &[BlockingCall], journal_path: &Path) -> Op
     ))
 }
 
-/// The reason that blocks the new call for longest. Rank 1 lasts longest. The calls are listed newest first, so the
-/// newest wins a tie.
+/// The reason that blocks the new call for longest. The calls are listed newest first, so the newest wins a tie.
 fn longest_lasting_reason(blocking_calls: &[BlockingCall]) -> Option<WithholdReason> {
-    blocking_calls.iter().map(|call| call.reason).min_by_key(|reason| match reason.withheld_until {
-        WithheldUntil::Forever => 1,
-        WithheldUntil::ResolvedByPerson => 2,
-        WithheldUntil::EarlierCallEnds => 3,
-        WithheldUntil::OtherCallSent => 4,
-        WithheldUntil::ClientWarnedTwice => 5,
-        WithheldUntil::ClientWarnedOnce => 6,
-    })
+    blocking_calls.iter().map(|call| call.reason).min_by_key(|reason| Reverse(reason.withheld_until))
 }
 
 /// The command includes the journal's path. The default path depends on environment variables, which may differ between
@@ -200,7 +207,9 @@ pub(in crate::guard) fn log_line(content: &ReplyContent, tool: &str, journal_pat
                 WithheldUntil::Forever => format!("withheld {tool}: call {call} took effect, as a person confirmed"),
                 WithheldUntil::ResolvedByPerson => format!("withheld {tool}: {}", ask_to_check(call, journal_path)),
                 WithheldUntil::EarlierCallEnds => format!("withheld {tool}: call {call} is still running"),
-                WithheldUntil::OtherCallSent => format!("withheld {tool}: call {call} may have taken effect"),
+                WithheldUntil::OtherCallSent | WithheldUntil::MoreWarnings(_) => {
+                    format!("withheld {tool}: call {call} may have taken effect")
+                }
                 WithheldUntil::ClientWarnedTwice | WithheldUntil::ClientWarnedOnce => {
                     let latest_call = blocking_calls.first()?.reason.earlier_call;
                     format!("withheld {tool} once: call {latest_call} may have taken effect")

@@ -25,6 +25,7 @@ impl<Message> Admission<'_, Message> {
             earlier_call: earlier.record.id,
             relation: RelationToEarlierCall::RepeatInSameDirectory,
             withheld_until: WithheldUntil::ResolvedByPerson,
+            is_copy: false,
         };
         let mut blocking = self.blocking_call(reason, earlier);
         blocking.payload = self.quotable_payload(&blocking)?;
@@ -67,6 +68,7 @@ impl<Message> Admission<'_, Message> {
             earlier_call: record.id,
             relation: RelationToEarlierCall::RepeatInSameDirectory,
             withheld_until: WithheldUntil::ClientWarnedOnce,
+            is_copy: false,
         };
         let label = CallLabel { call: record.id, sent_at: record.started_at };
         Ok(AdmissionStep::Reply(ReplyContent::Replay(label, response), ClientLearns::Warning(vec![reason])))
@@ -78,10 +80,10 @@ impl<Message> Admission<'_, Message> {
     /// presumed timeout. A client that is in fact still waiting then reads "You will get this warning once more".
     fn condition_to_announce(&self, withheld_until: WithheldUntil) -> WithheldUntil {
         let has_client_timed_out = self.now >= self.request.client_deadline;
-        if has_client_timed_out && withheld_until == WithheldUntil::ClientWarnedOnce {
-            WithheldUntil::ClientWarnedTwice
-        } else {
-            withheld_until
+        match withheld_until {
+            WithheldUntil::ClientWarnedOnce if has_client_timed_out => WithheldUntil::ClientWarnedTwice,
+            WithheldUntil::MoreWarnings(count) if has_client_timed_out => WithheldUntil::MoreWarnings(count + 1),
+            _ => withheld_until,
         }
     }
 

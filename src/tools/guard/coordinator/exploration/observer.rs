@@ -24,6 +24,7 @@ pub(super) use self::server::ResponseKind;
 use self::writes::WriteSet;
 use super::Setup;
 use crate::guard::record::{CallId, Resolution, Timestamp};
+use crate::guard::tool_kind::ToolKind;
 
 /// The error describes a broken promise.
 pub(super) type PromiseResult = Result<(), &'static str>;
@@ -119,6 +120,8 @@ pub(super) struct Observer {
     followed_writes: WriteSet,
     /// The writes that have ended in an ambiguous error, or whose guard has crashed while they ran.
     unknown_writes: WriteSet,
+    /// The writes whose guard has crashed since it sent them.
+    writes_of_dead_guards: WriteSet,
     /// The server has responded with a success.
     succeeded_writes: WriteSet,
     /// The failed writes that may be repeated without a warning, like "write file" once "create folder" has succeeded.
@@ -145,6 +148,7 @@ impl Observer {
             copied_writes: WriteSet::NONE,
             followed_writes: WriteSet::NONE,
             unknown_writes: WriteSet::NONE,
+            writes_of_dead_guards: WriteSet::NONE,
             succeeded_writes: WriteSet::NONE,
             running_writes: WriteSet::NONE,
             outdated_writes: WriteSet::NONE,
@@ -164,6 +168,23 @@ impl Observer {
         let is_followed =
             |write| self.is_same_directory(write, guard) && arguments_index != Some(self.writes[write].arguments_index);
         self.followed_writes.extend(self.all_writes().filter(is_followed));
+    }
+
+    fn may_have_lost_request(&self) -> bool {
+        self.has_had_trouble || !self.stopped_by_person.is_empty()
+    }
+
+    fn tool_creates(&self) -> bool {
+        matches!(self.setup.tool_kind, ToolKind::Creates | ToolKind::Protected)
+    }
+
+    fn tool_reads(&self) -> bool {
+        self.setup.tool_kind == ToolKind::Reads
+    }
+
+    /// Whether one warning is too little for the repeat of this write on another server.
+    fn may_server_be_replaced(&self, write: usize) -> bool {
+        self.writes_of_dead_guards.contains(write) || self.setup.safety.is_strict
     }
 
     fn is_same_server(&self, write: usize, guard: usize) -> bool {

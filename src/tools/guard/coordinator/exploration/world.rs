@@ -212,6 +212,7 @@ impl World {
         let key = Some(index.to_string());
         let arguments_digest = ARGUMENTS[request.arguments_index].into();
         let incoming = NewRequest {
+            tool_kind: self.setup.tool_kind,
             arguments_digest,
             key,
             may_time_out_early: self.setup.may_time_out_early,

@@ -56,6 +56,7 @@ pub(super) fn call_whose_client_lacks_outcome(current_state: State) -> EarlierCa
         is_awaited_by_client: false,
         has_lost_its_request: true,
         is_on_other_server: false,
+        is_sender_alive: true,
     }
 }
 

@@ -31,8 +31,8 @@ fn after_warning_to(recipient: Client, arguments: &str) -> EarlierCall {
         directory: Some(recipient.directory),
         is_repeat: arguments == SAME_ARGUMENTS,
         has_other_environment: recipient.environment != client().environment,
-        awaits_other_call: false,
         at: NOW - 1,
+        ..Warning::default()
     };
     with_record_change(call_whose_client_lacks_outcome(State::Stopped), |record| record.warnings_given.push(warning))
 }

@@ -9,6 +9,7 @@ use crate::guard::journal::liveness::Liveness;
 use crate::guard::journal::{CallsTable, ServerIdentity};
 use crate::guard::record::{Client, SECOND, SendOutcome, now};
 use crate::guard::store::{Durability, JournalStore, JournalTable, Result};
+use crate::guard::tool_kind::ToolKind;
 
 /// The real table, in memory. Only guard 0 is alive.
 struct Store {
@@ -88,7 +89,8 @@ impl Session {
                         guard.cancel(store, &count.to_string(), CancellationReason::Other, now());
                         return;
                     };
-                    for reply in guard.finish_send(store, send_id, outcome.clone(), Some("{}"), now()) {
+                    for reply in guard.finish_send(store, send_id, ToolKind::Other, outcome.clone(), Some("{}"), now())
+                    {
                         let ProxyAction::Reply { receipt, .. } = reply else { panic!("{reply:?}") };
                         guard.note_reply_written(store, receipt, now());
                     }
@@ -109,13 +111,13 @@ impl Session {
         while self.count < total {
             self.call(outcome);
         }
-        self.guard.note_relayed_success(&mut self.store, now());
+        self.guard.note_relayed_success(&mut self.store, now(), ToolKind::Other);
         self.call(outcome);
         self.store.take_steps();
 
         self.call(outcome);
         self.guard.note_relayed_call(&mut self.store, now());
-        self.guard.note_relayed_success(&mut self.store, now());
+        self.guard.note_relayed_success(&mut self.store, now(), ToolKind::Other);
         self.store.take_steps()
     }
 }

@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use super::{REMINDER_COLUMNS_MAX, RESULT_COLUMNS_MAX, cite_call, quote_response};
 use crate::evidence::guard_reply::QUOTED_ARGUMENTS;
 use crate::guard::coordinator::{BlockingCall, CallLabel};
-use crate::guard::decision::{RelationToEarlierCall, WithheldUntil};
+use crate::guard::decision::RelationToEarlierCall;
 use crate::guard::record::{ReplayLimit, State, now};
 use crate::guard::review::WAIT_BEFORE_CHECK;
 use crate::mcp::rpc::excerpt;
@@ -49,9 +49,8 @@ pub(super) fn describe_blocking_call(blocking: &BlockingCall) -> String {
 
 /// If the client repeats a call whose result it has missed, that result is normally replayed. This explains three
 /// exceptions: another environment, an outdated result and a copy. Others, such as the result's age, get no sentence.
-fn why_not_replayed(
-    BlockingCall { reason, earlier, is_from_other_environment, .. }: &BlockingCall,
-) -> Option<&'static str> {
+fn why_not_replayed(blocking: &BlockingCall) -> Option<&'static str> {
+    let BlockingCall { reason, earlier, is_from_other_environment, .. } = blocking;
     // `outcome_phrase` already says where the call came from.
     if reason.relation.is_from_elsewhere() {
         return None;
@@ -68,11 +67,13 @@ fn why_not_replayed(
     {
         return Some("Another write may have changed the data since.");
     }
-    // Only a copy gets the repeated warning about a result that was seen.
-    if reason.withheld_until == WithheldUntil::OtherCallSent && earlier.record.has_client_seen_result() {
-        return Some("Identical calls were made at the same moment, and only that one ran.");
-    }
-    None
+    is_about_copy(blocking).then_some("Identical calls were made at the same moment, and only that one ran.")
+}
+
+/// Whether the warning is for a copy, or for the retry of one.
+pub(super) fn is_about_copy(BlockingCall { reason, earlier, .. }: &BlockingCall) -> bool {
+    let had_copy = earlier.record.warnings_given.iter().any(|warning| warning.is_to_copy);
+    reason.is_copy || (had_copy && reason.relation == RelationToEarlierCall::RepeatInSameDirectory)
 }
 
 /// Completes the sentence "Call 7 ...". `import` [takes](crate::evidence::guard_reply::listed_calls) a phrase that starts

@@ -22,7 +22,8 @@ impl Observer {
         }
 
         // Requests at one moment are no retries, so each success needs its own effect, unless a request was lost.
-        if self.setup.has_simultaneous_requests && !self.has_had_trouble && self.stopped_by_person.is_empty() {
+        // A tool that reads has no effect to lose.
+        if self.setup.has_simultaneous_requests && !self.may_have_lost_request() && !self.tool_reads() {
             return Err("a write was lost, because one effect answered two simultaneous requests");
         }
 

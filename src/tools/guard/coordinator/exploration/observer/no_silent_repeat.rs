@@ -17,7 +17,8 @@
 //! | "Hi", which may be a rewording | The retry check | No check |
 //!
 //! Code may retry without reading a warning. So in some cases, the repeat check also demands a different call since the
-//! write. That is the only demand if the write went to another server.
+//! write, unless the tool reads by name. An unknown write on another server demands a warning, and also a different
+//! call if that server may have been replaced.
 
 use super::{Observer, PromiseResult, Request, RequestStatus, WriteSet};
 use crate::guard::record::Resolution;
@@ -35,9 +36,11 @@ impl Observer {
                 && !self.has_person_checked(write)
                 && self.writes[write].requests_received == 1
         });
-        if !unknown_elsewhere
-            .all(|write| known.warned_with_same_arguments.contains(write) && self.followed_writes.contains(write))
-        {
+        let may_repeat_elsewhere = |write| {
+            known.warned_with_same_arguments.contains(write)
+                && (self.followed_writes.contains(write) || !self.may_server_be_replaced(write))
+        };
+        if !self.tool_reads() && !unknown_elsewhere.all(may_repeat_elsewhere) {
             return Err("another server's unknown operation was repeated blindly");
         }
 
@@ -121,10 +124,22 @@ impl Observer {
 
     /// Whether a warning is not enough for this repeat, because nothing shows that the client has read it.
     fn is_blind_retry(&self, write: usize, request: &Request) -> bool {
+        if self.tool_reads() || self.followed_writes.contains(write) {
+            return false;
+        }
+
+        // The short warning outlasts a loop of three attempts. After a Stop, one warning is enough, whatever error follows.
+        // A later write that succeeds ends the doubt, even if it is the same call to another server.
+        let has_seen_apparent_failure = request.known_when_made.apparent_failures.contains(write);
+        let is_late_success = has_seen_apparent_failure && self.succeeded_writes.contains(write);
+        let has_ended_vaguely = self.vague_failures.contains(write) && !self.stopped_by_person.contains(write);
+        let is_in_doubt = (is_late_success || has_ended_vaguely) && !self.possibly_fixed_failures.contains(write);
+        if self.tool_creates() && self.requests.len() <= 3 && is_in_doubt {
+            return true;
+        }
+
         let is_applied = self.writes[write].resolution == Some(Resolution::Applied);
-        (self.needs_other_call.contains(write) || is_applied)
-            && !request.known_when_made.apparent_failures.contains(write)
-            && !self.followed_writes.contains(write)
+        (self.needs_other_call.contains(write) || is_applied) && !has_seen_apparent_failure
     }
 
     /// Whether the write's result would not tell this client that its request has been carried out.

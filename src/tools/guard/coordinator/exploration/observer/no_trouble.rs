@@ -9,6 +9,7 @@
 //! Neither rule applies with `--strict`, which tells the guard to ask a person whenever it is in doubt.
 
 use super::{Observer, PromiseResult, RequestStatus};
+use crate::guard::tool_kind::ToolKind;
 
 impl Observer {
     /// Rule 1. Called when the guard needs a person to check a write. Fails if nothing justifies that.
@@ -47,9 +48,11 @@ impl Observer {
             return false;
         }
 
-        // Excuse 4: The guard may repeat the warning that an identical, simultaneous request has got.
-        let is_repeated = |write| self.has_arguments(write, arguments_index) && !self.followed_writes.contains(write);
+        // Excuse 4: The guard may repeat the warning that an identical, simultaneous request has got, unless
+        // such requests are normal for the tool.
+        let is_repeated = |write| self.has_arguments(write, arguments_index);
         if self.setup.has_simultaneous_requests
+            && !matches!(self.setup.tool_kind, ToolKind::Takes | ToolKind::Reads)
             && self.client_knowledge(guard).warned_with_same_arguments.any(is_repeated)
         {
             return false;
@@ -74,7 +77,11 @@ impl Observer {
         if self.possibly_fixed_failures.contains(write) {
             return false;
         }
-        // Each client may be warned only once.
+        // A slow success of a tool that creates gets the short warning.
+        if self.tool_creates() && self.succeeded_writes.contains(write) {
+            return true;
+        }
+        // Otherwise each client may be warned only once.
         let was_already_warned = self.requests.iter().any(|request| {
             request.guard == guard && request.knowledge_gained.warned_with_same_arguments.contains(write)
         });

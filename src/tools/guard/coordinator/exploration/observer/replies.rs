@@ -13,6 +13,7 @@ use super::{ClientKnowledge, Observer, PromiseResult, Request, RequestStatus, Re
 use crate::guard::coordinator::{BlockingCall, ReplyContent};
 use crate::guard::decision::WithheldUntil;
 use crate::guard::record::{Resolution, SECOND, Timestamp};
+use crate::guard::tool_kind::ToolKind;
 
 impl Observer {
     /// The guard replies to the request at `index`. Fails if the reply breaks one of the guard's promises.
@@ -31,9 +32,10 @@ impl Observer {
         self.outdated_writes.extend(self.results_quoted_in_warning(index, reply));
 
         let mut learned_if_read = self.knowledge_from_reply(index, reply)?;
+        let may_time_out_early = self.setup.may_time_out_early && !self.setup.safety.is_strict && !self.tool_reads();
         let request = &mut self.requests[index];
         // Such a client may have reported a timeout to its model instead of the success.
-        if self.setup.may_time_out_early && now >= request.made_at + 5 * SECOND && !self.setup.safety.is_strict {
+        if may_time_out_early && now >= request.made_at + 5 * SECOND {
             learned_if_read.apparent_failures.extend(std::mem::take(&mut learned_if_read.successes));
         }
         match request.status {
@@ -63,25 +65,41 @@ impl Observer {
         Ok(())
     }
 
-    /// Fails if the client gets the repeated warning, although one warning would do.
+    /// Fails if the client gets the short or the repeated warning, although a weaker one would do.
     fn check_repeated_warnings_are_justified(&self, request_index: usize, reply: &ReplyContent) -> PromiseResult {
         let guard = self.requests[request_index].guard;
-        let is_justified = |write| {
-            self.needs_other_call.contains(write)
+        let justifies_repeated = |write| {
+            if !self.is_same_server(write, guard) {
+                return self.may_server_be_replaced(write);
+            }
+            (self.needs_other_call.contains(write) && self.may_have_lost_request())
                 || self.writes[write].resolution == Some(Resolution::Applied)
                 || (self.setup.stops_through_sdk && self.stopped_by_person.contains(write))
                 || (self.setup.timeout_response == ResponseKind::HiddenCause
                     && self.writes_that_read_like_timeout.contains(write))
-                || self.copied_writes.contains(write)
-                || !self.is_same_server(write, guard)
+                || (self.copied_writes.contains(write) && self.tool_creates())
         };
-        let mut repeated =
-            blocking_calls(reply).iter().filter(|it| it.reason.withheld_until == WithheldUntil::OtherCallSent);
-        if repeated.all(|blocking| self.writes_of_call(blocking.earlier.record.id).any(is_justified)) {
-            Ok(())
-        } else {
-            Err("a warning was repeated although one would do")
+        let justifies_short = |write: usize| match self.setup.tool_kind {
+            ToolKind::Protected | ToolKind::Creates => {
+                let is_applied = self.writes[write].resolution == Some(Resolution::Applied);
+                self.vague_failures.contains(write) || self.succeeded_writes.contains(write) || is_applied
+            }
+            ToolKind::Other => self.copied_writes.contains(write),
+            ToolKind::Takes | ToolKind::Reads => false,
+        };
+
+        for blocking in blocking_calls(reply) {
+            let writes = self.writes_of_call(blocking.earlier.record.id);
+            let is_justified = match blocking.reason.withheld_until {
+                WithheldUntil::OtherCallSent => !self.tool_reads() && writes.any(justifies_repeated),
+                WithheldUntil::MoreWarnings(_) => writes.any(justifies_short),
+                _ => true,
+            };
+            if !is_justified {
+                return Err("a warning was repeated although one would do");
+            }
         }
+        Ok(())
     }
 
     fn check_other_servers_cause_only_warnings(&self, request_index: usize, reply: &ReplyContent) -> PromiseResult {
@@ -90,6 +108,9 @@ impl Observer {
             let is_on_other_server =
                 self.writes_of_call(blocking.earlier.record.id).any(|write| !self.is_same_server(write, guard));
             let needs_person = blocking.reason.withheld_until == WithheldUntil::ResolvedByPerson;
+            if is_on_other_server && self.tool_reads() {
+                return Err("another server's call held back a tool that reads");
+            }
             if is_on_other_server && (needs_person || blocking.payload.response.is_some()) {
                 return Err("another server's call caused a refusal, or was quoted");
             }

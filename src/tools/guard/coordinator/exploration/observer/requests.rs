@@ -84,6 +84,9 @@ impl Observer {
             sender == guard && !self.stopped_by_person.contains(write) && !has_succeeded(call)
         };
         self.unknown_writes.extend(self.running_writes.filter(is_lost));
+        if self.setup.has_two_servers {
+            self.writes_of_dead_guards.extend(self.all_writes().filter(|write| self.writes[write].guard == guard));
+        }
 
         for index in 0..self.requests.len() {
             if self.requests[index].guard != guard {

@@ -7,6 +7,7 @@
 use super::{GuardIndex, PromiseResult, RequestIndex, ResponseKind, World, WriteIndex};
 use crate::guard::coordinator::{ProxyAction, SendId};
 use crate::guard::record::SendOutcome;
+use crate::guard::tool_kind::ToolKind;
 
 /// An index into `World::open_sends`.
 type OpenSendIndex = usize;
@@ -54,11 +55,15 @@ impl World {
             ResponseKind::VagueError => SendOutcome::VagueError,
             ResponseKind::AmbiguousError => SendOutcome::Unknown,
         };
-        let text = self.observer.respond(write, response);
+        // For a tool that reads, the guard promises no more after a vague error than after an ordinary one.
+        let tool_kind = self.setup.tool_kind;
+        let is_ordinary = tool_kind == ToolKind::Reads && response == ResponseKind::VagueError;
+        let text = self.observer.respond(write, if is_ordinary { ResponseKind::OrdinaryError } else { response });
         // Tell the simulated journal that the next updates come from a response. One test plants a bug there, to prove
         // that the checker notices: the journal then forgets that the finished write may have undone other calls.
         self.journal.is_recording_response = true;
-        let actions = self.guards[guard].finish_send(&mut self.journal, send_id, outcome, Some(&text), self.now);
+        let actions =
+            self.guards[guard].finish_send(&mut self.journal, send_id, tool_kind, outcome, Some(&text), self.now);
         self.journal.is_recording_response = false;
         actions
     }

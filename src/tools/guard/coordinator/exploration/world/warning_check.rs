@@ -6,6 +6,7 @@
 //! |---|---|---|---|
 //! | `ClientWarnedOnce` | The warning came in time | Is sent | |
 //! | `ClientWarnedTwice` | The client had timed out, and may have missed the warning | Is warned too | Is sent |
+//! | `MoreWarnings(1)` | The short warning | May be warned too | Is sent |
 //! | `OtherCallSent` | The client may retry blindly | Is warned too | Is sent only after a read, or after 10 minutes |
 
 use super::{ARGUMENTS, CLIENT_TIMEOUT, World};
@@ -27,26 +28,19 @@ impl World {
             self.check_repeated_warning(request_index, blocking.reason.earlier_call)?;
         }
 
-        let all_withheld_until = |event| blocking_calls.iter().all(|blocking| blocking.reason.withheld_until == event);
-        let repeats_needed = if all_withheld_until(WithheldUntil::ClientWarnedOnce) {
-            1
-        } else if all_withheld_until(WithheldUntil::ClientWarnedTwice) {
-            2
-        } else {
-            // The table does not cover this warning. Either its blocking calls are of mixed kinds, or repeating is not
-            // enough, as when a person must first check an earlier call.
-            return Ok(());
+        let repeats_needed = match blocking_calls.iter().map(|blocking| blocking.reason.withheld_until).max() {
+            Some(WithheldUntil::ClientWarnedOnce) => 1,
+            Some(WithheldUntil::ClientWarnedTwice) => 2,
+            Some(WithheldUntil::MoreWarnings(count)) => count + 1,
+            // Repeating is not enough, as when a person must first check an earlier call.
+            _ => return Ok(()),
         };
 
         // The repeats run on copies, so that they do not become part of the explored world.
         let request = &self.observer.requests[request_index];
         let mut guard = self.guards[request.guard].clone();
         let mut journal = self.journal.clone();
-        let repeated = NewRequest {
-            arguments_digest: ARGUMENTS[request.arguments_index].into(),
-            arrived_at: self.now,
-            ..NewRequest::default()
-        };
+        let repeated = self.repeat_of(request_index, self.now);
         let mut still_blocking: Vec<_> = blocking_calls.iter().map(|blocking| blocking.reason.earlier_call).collect();
         for repeat in 1..=repeats_needed {
             let request_id = "repeat".to_owned();
@@ -68,6 +62,11 @@ impl World {
         Ok(())
     }
 
+    fn repeat_of(&self, request_index: usize, arrived_at: Timestamp) -> NewRequest {
+        let arguments_digest = ARGUMENTS[self.observer.requests[request_index].arguments_index].into();
+        NewRequest { tool_kind: self.setup.tool_kind, arguments_digest, arrived_at, ..NewRequest::default() }
+    }
+
     fn check_repeated_warning(&self, request_index: usize, call: CallId) -> PromiseResult {
         let request = &self.observer.requests[request_index];
         // A late warning does not count as the first one.
@@ -79,8 +78,7 @@ impl World {
         let mut journal_after_read = self.journal.clone();
         guard.note_relayed_call(&mut journal_after_read, self.now);
         let repeat = |journal: &MemoryJournal, at: Timestamp| {
-            let arguments_digest = ARGUMENTS[request.arguments_index].into();
-            let repeated = NewRequest { arguments_digest, arrived_at: at, ..NewRequest::default() };
+            let repeated = self.repeat_of(request_index, at);
             guard.clone().submit(&mut journal.clone(), "repeat".to_owned(), request_index, repeated, at)
         };
         let is_warned = |action| match action {
@@ -93,7 +91,9 @@ impl World {
         if matches!(repeat(&self.journal, self.now), Some(ProxyAction::Send { .. })) {
             return Err("a blind retry was sent after the repeated warning");
         }
-        if is_warned(repeat(&journal_after_read, self.now)) {
+        // A read releases the retry of a copy only after 10 s.
+        let had_copy = self.journal.calls[&call].record.warnings_given.iter().any(|warning| warning.is_to_copy);
+        if is_warned(repeat(&journal_after_read, self.now + if had_copy { 10 * SECOND } else { 0 })) {
             return Err("the repeated warning outlasted a read");
         }
         if is_warned(repeat(&self.journal, self.now + 600 * SECOND)) {
