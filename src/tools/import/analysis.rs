@@ -47,6 +47,9 @@ pub struct Summary {
     pub repeated_writes: usize,
     /// Commands that are not recognised as writes, and were run again after a timeout.
     pub(super) rerun_commands: usize,
+    /// Those of them that are no open call, such as builds.
+    #[serde(skip)]
+    pub(super) unchecked_reruns: usize,
     /// Tool calls in an unsupported format, and calls of which the logs have only the result or the server's span.
     pub unread_tool_calls: usize,
     /// Lines that are not JSON.

@@ -12,8 +12,8 @@ mod writes;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use super::access::Access;
 use super::task::{Call, CallOutcome, Delivery, EffectVisibility, LoggedResponse, Task};
+use crate::evidence::access::Access;
 use crate::evidence::{Fingerprint, Source};
 
 /// What is known about the completeness of a task's log.

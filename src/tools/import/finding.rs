@@ -18,8 +18,8 @@ use retryscope_core::trace::Report;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::access::Access;
 use super::task::{Call, CallOutcome, Found, LoggedKey, Task};
+use crate::evidence::access::Access;
 use crate::evidence::history::LinkReason;
 use crate::evidence::{Outcome, Source};
 

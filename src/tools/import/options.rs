@@ -4,11 +4,11 @@ use clap::Args;
 use retryscope_core::model::text::matches_pattern;
 use serde_json::Value;
 
-use super::access::{self, Access};
 use super::format::LogFormat;
 use super::pattern::Pattern;
 use super::task::Task;
 use super::unmatched::{MatchedValues, OptionValue};
+use crate::evidence::access::{self, Access};
 
 // Which calls to import. clap would use a doc comment here as the command's description.
 #[derive(Args, Clone, Debug, Default)]

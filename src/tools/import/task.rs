@@ -17,9 +17,9 @@ pub(super) use self::key::LoggedKey;
 pub(super) use self::outcome::{CallOutcome, TimedOutcome, is_success};
 pub(super) use self::response::{LoggedResponse, RedirectTarget, ResponseOrigin, has_own_id};
 pub(super) use self::supplied_ids::SuppliedIds;
-use super::access::Access;
 use super::format::LogFormat;
 use super::tool_kind::ToolKind;
+use crate::evidence::access::Access;
 use crate::evidence::history::TaskMembership;
 use crate::evidence::{self, Fingerprint, Source};
 

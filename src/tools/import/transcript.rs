@@ -237,13 +237,12 @@ impl Transcripts {
         sessionless.map(|conversation| conversation.orphans_to_report().count()).sum()
     }
 
-    /// How many commands, such as `make`, timed out and ran again. The import sees no write in these commands, but
-    /// there may be one.
-    pub(super) fn rerun_command_count(&self, options: &TrackedOptions) -> usize {
+    /// The commands that timed out and ran again, for each conversation. They show no write, but there may be one.
+    pub(super) fn reruns(&self, options: &TrackedOptions) -> impl Iterator<Item = conversation::Reruns> {
         // Traced steps have no count of reruns. So every conversation is used here, even a copy of the steps.
         let selected =
             self.conversations.all.iter().filter(|conversation| options.selects_trace(&conversation.session_name));
-        selected.map(|conversation| conversation.rerun_command_count).sum()
+        selected.map(|conversation| conversation.reruns)
     }
 }
 

@@ -54,7 +54,7 @@ def measure(command: list[str], faults: str, *options: str) -> list[Run]:
 
 
 def measure_mode(client: Client, mode: str) -> list[Run]:
-    return measure([*client.command, mode], "all", "--lost", "hold")
+    return measure([*client.command, mode], "all", "--lost", "hold", "--contract", "keyed")
 
 
 def measure_client(client: Client) -> Results:
@@ -69,7 +69,8 @@ def measure_row(case: SingleRun) -> str:
 
 def check_checkout(command: list[str]) -> None:
     """A checkout of two orders for one customer passes, also when the first payment meets a fault."""
-    for run in measure(command, "none,lost-ack,error-after", "--lost", "reset", "--key", "metadata[order]"):
+    options = ["--lost", "reset", "--key", "metadata[order]", "--contract", "keyed"]
+    for run in measure(command, "none,lost-ack,error-after", *options):
         if (run["charges"], run["verdict"], run["report"]) != (2, "exactly-once", "completed"):
             sys.exit(f"{' '.join(command)} failed: {run}")
 

@@ -142,12 +142,12 @@ fn a_retry_may_rename_an_option_or_reorder_a_list() {
 
 #[test]
 fn a_clean_result_counts_the_unrecognised_commands_that_ran_again() {
-    let rerun = log(&[bash("python run.py", TIMEOUT), bash("python run.py", "done")]);
+    let rerun = log(&[bash("python build.py", TIMEOUT), bash("python build.py", "done")]);
     let output = retryscope(&["import", "-", "--check"], &rerun);
     assert_eq!(output.status, 0);
     assert_contains(&output.stdout, &["Not checked: 1 other command timed out and ran again", "--write-tool"]);
-    assert!(!retryscope(&["import", "-", "--read-tool", "*run.py"], &rerun).stdout.contains("Not checked"));
-    assert_eq!(retryscope(&["import", "-", "--check", "--write-tool", "*run.py"], &rerun).status, 1);
+    assert!(!retryscope(&["import", "-", "--read-tool", "*build.py"], &rerun).stdout.contains("Not checked"));
+    assert_eq!(retryscope(&["import", "-", "--check", "--write-tool", "*build.py"], &rerun).status, 1);
 }
 
 #[test]

@@ -119,7 +119,7 @@ fn a_named_command_is_retried_behind_a_prefix() {
 }
 
 #[test]
-fn a_prefix_does_not_hide_the_rerun_of_an_unchecked_command() {
+fn a_prefix_does_not_hide_the_rerun_of_an_unrecognised_command() {
     let step = |id: &str, line: &str, result: &str, is_error: bool| {
         vec![
             json!({"role": "assistant", "content": [{"type": "tool_use", "id": id, "name": "Bash", "input": {"command": line}}]}),
@@ -128,7 +128,7 @@ fn a_prefix_does_not_hide_the_rerun_of_an_unchecked_command() {
     };
     let reports_rerun = |second: &str| {
         let steps = [step("a", "python run.py 7", "Command timed out", true), step("b", second, "Paid", false)];
-        analyze(&Value::from(steps.concat()).to_string()).to_string().contains("Not checked: 1 other command")
+        analyze(&Value::from(steps.concat()).to_string()).to_string().contains("This command ran again")
     };
 
     for prefix in PREFIXES {

@@ -15,8 +15,8 @@
 
 use std::collections::{HashMap, HashSet};
 
+use crate::evidence::access::Access;
 use crate::evidence::{self, EffectRange, Fingerprint, Outcome, Source};
-use crate::import::access::Access;
 use crate::import::task::{Call, CallOutcome, Delivery, LoggedKey, Task};
 
 /// The most earlier objects that a response is compared with. Without a limit, the time would be quadratic.

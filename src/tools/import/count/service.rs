@@ -17,8 +17,8 @@ use std::sync::Arc;
 use retryscope_core::model::number::counted;
 
 use super::LogCoverage;
+use crate::evidence::access::Access;
 use crate::evidence::{Outcome, Source};
-use crate::import::access::Access;
 use crate::import::failure;
 use crate::import::task::{Call, Delivery, LoggedKey, Task, is_success};
 

@@ -15,7 +15,7 @@
 //! A delivery lists its certain effects in `effect_times`. It counts those that are only possible in
 //! `uncertain_effects`.
 
-use crate::import::access::Access;
+use crate::evidence::access::Access;
 use crate::import::task::{Delivery, Task};
 use crate::import::write_kind::WriteKind;
 

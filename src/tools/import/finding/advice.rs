@@ -5,8 +5,8 @@
 use retryscope_core::recipe;
 
 use super::{FindingCall, FindingKind, KeyBehavior};
+use crate::evidence::access;
 use crate::evidence::history::LinkReason;
-use crate::import::access;
 use crate::import::task::{Call, Task};
 use crate::import::tool_kind::ToolKind;
 

@@ -309,6 +309,7 @@ impl<'a> TraceBuilder<'a> {
                 task: TaskId::default(),
                 nth: number_within_task,
                 earlier: was_made_before_run,
+                is_unintended: false,
             };
             self.add_event(at, Phase::ServiceActs, kind);
         }

@@ -7,10 +7,10 @@ use serde_json::{Value, json};
 use super::arguments::ComparedArguments;
 use super::programs::ProgramWrite;
 use super::{ProgramKind, syntax};
+use crate::evidence::access::{self, Access};
 use crate::evidence::{fields, words};
-use crate::import::access::{self, Access};
 use crate::import::query;
-use crate::import::repeated_sql::SqlStatements;
+use crate::import::repeated_statements::Statements;
 use crate::import::spans::sql;
 
 /// Parts of the names of functions that start a process.
@@ -141,7 +141,7 @@ fn writes_rows(code: &str, calls: &[&str], literals: &[String]) -> bool {
 }
 
 /// Adds the SQL that the code sends to a database.
-pub(super) fn collect_sql(code: &str, literals: &[String], statements: &mut SqlStatements) {
+pub(super) fn collect_sql(code: &str, literals: &[String], statements: &mut Statements) {
     if uses_database(code, &called_names(code).collect::<Vec<_>>()) {
         for text in literals.iter().filter(|text| query::resembles_sql(text)) {
             statements.add(text);

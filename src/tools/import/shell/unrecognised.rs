@@ -8,16 +8,19 @@
 //! | The *setting*: directories, variables and other wrappers | `cd shop`, `ORDER=7` | A retry may add one, but another value means another task |
 //! | The rest | `python run.py` | Yes |
 
+use std::collections::HashSet;
+use std::rc::Rc;
+
 use serde_json::Value;
 
 use super::arguments::ComparedArguments;
 use super::programs::add_standard_input;
 use super::scripts::base_name;
-use super::syntax::{Command, Parser, Separator};
+use super::syntax::{Command, Parser, Separator, StandardInput};
 use super::wrappers::{InnerSource, WrappedCommand, wrapped_command};
 use super::{CommandWrite, ProgramKind, SourceText, purpose, write_list};
+use crate::evidence::access::Access;
 use crate::evidence::words;
-use crate::import::access::Access;
 use crate::import::failure::command::PlaceInCommand;
 use crate::import::limit::SHELL_DEPTH_MAX;
 use crate::import::purpose::Purpose;
@@ -107,9 +110,16 @@ fn remove_prefix(commands: &mut Vec<Command>, setting: &mut ComparedArguments) {
 fn arguments_of(commands: &[Command]) -> ComparedArguments {
     let words: Vec<String> = commands.iter().flat_map(|command| command.words.clone()).collect();
     let mut compared = ComparedArguments::of_arguments(&words);
+
+    // In `echo text | cat | cat`, the commands share one text. A copy for each would take quadratic memory.
+    let mut added = HashSet::new();
+    let mut is_new = |text: &Rc<str>| added.insert(Rc::as_ptr(text));
     for command in commands {
-        add_standard_input(&mut compared, command.input.as_ref());
-        if let Some(file) = &command.final_output_file {
+        match &command.input {
+            Some(StandardInput::Text(text) | StandardInput::File(text)) if !is_new(text) => {}
+            input => add_standard_input(&mut compared, input.as_ref()),
+        }
+        if let Some(file) = command.final_output_file.as_ref().filter(|file| is_new(file)) {
             compared.add("output file", (**file).into());
         }
     }

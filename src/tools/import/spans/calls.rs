@@ -21,7 +21,7 @@ use super::roles::{self, SpanRole};
 use super::span::{Activity, Span};
 use super::tree::{NearestSpans, SpanIndex, SpanTree};
 use crate::evidence::Fingerprint;
-use crate::import::access::Access;
+use crate::evidence::access::Access;
 use crate::import::limit::{Limit, LimitHit, SPAN_DEPTH_MAX};
 use crate::import::task::{Call, Delivery, TimedOutcome};
 

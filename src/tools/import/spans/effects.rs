@@ -29,7 +29,7 @@ use super::span::Activity;
 use super::sql::Statement;
 use super::tree::{SpanIndex, SpanTree};
 use crate::evidence::Source;
-use crate::import::access::Access;
+use crate::evidence::access::Access;
 use crate::import::options::TrackedOptions;
 use crate::import::write_kind::WriteKind;
 

@@ -16,14 +16,15 @@ pub(in crate::import) use self::form::{payload_from_form, payload_from_pairs};
 use super::record::{SpanKind, SpanRecord};
 use super::span::Interner;
 use crate::evidence::Fingerprint;
+use crate::evidence::access::{Access, has_server_prefix};
 use crate::evidence::arguments::Arguments;
-use crate::import::access::{Access, has_server_prefix};
+use crate::import::failure::command::{PlaceInCommand, ShellOutput};
 use crate::import::failure::{self, GuardedEnding};
 use crate::import::limit::Limit;
 use crate::import::options::TrackedOptions;
 use crate::import::purpose::Purpose;
 use crate::import::query;
-use crate::import::repeated_sql::SqlStatements;
+use crate::import::repeated_statements::Statements;
 use crate::import::task::{CallOutcome, LoggedKey, LoggedResponse, ResponseOrigin, SuppliedIds, excerpt};
 use crate::import::tool::{Payload, Receipt, ToolUses, response_with_object_id};
 use crate::import::tool_kind::ToolKind;
@@ -78,7 +79,7 @@ pub(super) struct Request {
     pub task_field_hash: Option<Fingerprint>,
     pub message_id: Option<Fingerprint>,
     /// `None` if it has no SQL, or if `--read-tool` names it.
-    pub sql: Option<Box<SqlStatements>>,
+    pub sql: Option<Box<Statements>>,
 
     // How it ended.
     /// How it ended for the client. For a server span, this is the status that the server sent.
@@ -92,6 +93,8 @@ pub(super) struct Request {
     // How it was sent and read.
     /// Whether an HTTP library sent it again by itself.
     pub is_transport_retry: bool,
+    /// Whether its command has sent the write twice by itself, without a key.
+    pub may_have_resent: bool,
     pub is_shell_or_code: bool,
     /// The importer's size limits that left a part of the span unread.
     pub limits_reached: Box<[Limit]>,
@@ -118,7 +121,7 @@ impl Request {
             purpose,
             payload,
             sql,
-            is_shell_or_code,
+            place_in_command,
             mut limits_reached,
         } = call;
 
@@ -163,7 +166,8 @@ impl Request {
             result_excerpt: ending.excerpt,
             is_replay: record.is_replay(),
             is_transport_retry: record.is_transport_retry(),
-            is_shell_or_code,
+            may_have_resent: ending.may_have_resent,
+            is_shell_or_code: place_in_command.is_some(),
             limits_reached: limits_reached.into(),
         }
     }
@@ -233,8 +237,9 @@ struct CallDetails {
     access: Access,
     purpose: Purpose,
     payload: Payload,
-    sql: SqlStatements,
-    is_shell_or_code: bool,
+    sql: Statements,
+    /// `None` unless the tool runs a command or code.
+    place_in_command: Option<PlaceInCommand>,
     limits_reached: Vec<Limit>,
 }
 
@@ -259,7 +264,7 @@ impl CallDetails {
         }
 
         Self {
-            is_shell_or_code: first_use.is_shell_or_code(),
+            place_in_command: first_use.place_in_command,
             operation: first_use.tool_name,
             tool_kind: if record.attribute(&["mcp.method.name"]).is_some() { ToolKind::Mcp } else { first_use.kind },
             access: first_use.access,
@@ -275,7 +280,7 @@ impl CallDetails {
         // A span that follows no convention may still log its arguments as a tool does.
         let input = if protocol == Protocol::Unknown { record.tool_arguments() } else { None };
         let body = record.body.clone().or(input);
-        let mut sql = SqlStatements::default();
+        let mut sql = Statements::default();
         if let Some((method, body)) = record.method().zip(body.as_ref())
             && !options.given.declares_safe_to_repeat(&operation)
         {
@@ -296,7 +301,7 @@ impl CallDetails {
             purpose: if access == Access::Read { Purpose::Read } else { Purpose::MayAct },
             payload,
             operation: operation.into(),
-            is_shell_or_code: false,
+            place_in_command: None,
             limits_reached: Vec::new(),
         }
     }
@@ -310,6 +315,7 @@ struct Ending {
     excerpt: Option<Box<str>>,
     /// Whether the tool's result was nested too deeply to be read.
     is_too_deep: bool,
+    may_have_resent: bool,
 }
 
 impl Ending {
@@ -317,7 +323,10 @@ impl Ending {
         let result = record.tool_result();
         let result_text = result.as_ref().map(|result| result.text.as_str());
         let by_guard = ending_by_guard(record, call, result_text);
-        let outcome = if record.kind.is_server_or_consumer() {
+        let after_own_retry = outcome_after_own_retry(record, call, result_text);
+        let outcome = if after_own_retry.is_some() {
+            after_own_retry
+        } else if record.kind.is_server_or_consumer() {
             record.status_sent_by_server().map(CallOutcome::Status)
         } else {
             let by_guard = by_guard.as_ref().map(|ending| ending.outcome);
@@ -336,9 +345,22 @@ impl Ending {
             outcome,
             response,
             is_too_deep: result.as_ref().is_some_and(|result| result.is_too_deep),
+            may_have_resent: after_own_retry.is_some(),
             excerpt: error.or_else(|| excerpt(&result?.text)),
         }
     }
+}
+
+/// `None` unless a command such as `curl --retry` has resent a write without a key. Its span may still show a success.
+fn outcome_after_own_retry(record: &SpanRecord, call: &CallDetails, result: Option<&str>) -> Option<CallOutcome> {
+    let place = call.place_in_command.as_ref()?;
+    if call.payload.key != LoggedKey::Absent || !call.access.may_duplicate() {
+        return None;
+    }
+    let error = record.error_message();
+    let text = result.unwrap_or(&error);
+    let output = ShellOutput { text, is_flagged_as_error: record.has_failed, exit_code: None, is_whole: true };
+    place.may_have_resent(output).then(|| place.outcome(output))
 }
 
 /// `None` unless the guard replied to a tool call. A tracer may log that reply as the result or as the error.
@@ -348,7 +370,8 @@ fn ending_by_guard<'a>(
     result: Option<&'a str>,
 ) -> Option<GuardedEnding<'a>> {
     // A command can print any text, and an agent's own shell is never behind the guard.
-    let is_own_shell = call.is_shell_or_code && call.tool_kind != ToolKind::Mcp && !has_server_prefix(&call.operation);
+    let is_own_shell =
+        call.place_in_command.is_some() && call.tool_kind != ToolKind::Mcp && !has_server_prefix(&call.operation);
     if !record.runs_tool() || record.kind.is_server_or_consumer() || is_own_shell {
         return None;
     }

@@ -54,7 +54,7 @@ pub(super) fn build(tree: &SpanTree, nodes: Vec<CallNode>, options: &TrackedOpti
         enclosing_handlers: tree.nearest_by_span(|index| tree.spans[index].kind.is_server_or_consumer()),
         options,
     };
-    builder.add_repeated_sql(&mut analysis.open_calls);
+    builder.add_repeated_statements(&mut analysis.open_calls);
 
     // From the top down, decide which calls are attempts at the same task.
     let mut levels = levels::split_by_depth(tree, nodes);

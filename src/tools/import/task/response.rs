@@ -10,10 +10,10 @@ use retryscope_core::model::json::unquoted_text;
 use serde_json::Value;
 
 use super::CallOutcome;
+use crate::evidence::access::Access;
 use crate::evidence::guard_reply::{ListedArguments, ListedCall};
 use crate::evidence::route_objects::{RouteObjects, path_and_query};
 use crate::evidence::{Fingerprint, Outcome, Response, fields, is_object_id_field};
-use crate::import::access::Access;
 use crate::import::memory;
 
 #[derive(Clone, Debug)]

@@ -36,6 +36,7 @@ use self::changes::Changes;
 use self::events::SeenCalls;
 use self::polls::BackgroundCommands;
 use self::reads::Read;
+pub(in crate::import) use self::reads::Reruns;
 use self::sql_reads::SqlReads;
 use self::undos::Undos;
 use self::writes::Write;
@@ -109,7 +110,7 @@ pub(super) struct Conversation {
     /// The commands with no recognised write, such as `make`, that have timed out and have not run again yet.
     timed_out_commands: HashSet<Fingerprint>,
     /// How many such commands did run again.
-    pub rerun_command_count: usize,
+    pub reruns: Reruns,
     /// The limits on size and depth that were reached, each with its line in the file.
     pub limits_reached: Vec<(Limit, usize)>,
     /// The results that no call was waiting for.

@@ -37,6 +37,8 @@ pub(super) struct RecentAttempts {
     complete_retry_difference: Option<RetryDifference>,
     /// The retries to the mock payment API that changed any value.
     changed_retries: Vec<ChangedRetry>,
+    /// Whether those retries went to the mock of `--any-path`, which does not know what their arguments mean.
+    is_api_unknown: bool,
     pub suspicions: DefectSuspicions,
     /// The first retry that went to another path.
     pub path_change: Option<PathChange>,

@@ -427,9 +427,7 @@ impl Problem {
             Self::UntestedTask => ("A named fault applies only to the first write.", Fix::other(&[TEST_ONE_TASK])),
             Self::Shortfall(shortfall) => shortfall_advice(shortfall, context),
             Self::Inconclusive(doubt) => doubt_advice(doubt, context),
-            Self::PartlyObserved => {
-                ("The lab could not observe the whole run.", Fix::other(&["Resolve the warning above."]))
-            }
+            Self::PartlyObserved => ("The lab cannot judge this run.", Fix::other(&["Resolve the warning above."])),
         }
     }
 }

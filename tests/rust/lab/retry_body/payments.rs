@@ -121,3 +121,23 @@ fn the_arguments_of_another_api_are_only_reported() {
 
     assert_eq!(summary.failure(None), None);
 }
+
+#[test]
+fn under_any_path_only_a_clearly_different_payment_with_the_same_key_fails() {
+    for (first, second, is_failure) in [
+        (r#"{"amount":49}"#, r#"{"amount":4900}"#, true),
+        (r#"{"amount":49,"currency":"usd"}"#, r#"{"amount":49,"currency":"eur"}"#, true),
+        (r#"{"amount":49,"customer":"9007199254740992"}"#, r#"{"amount":49,"customer":"9007199254740993"}"#, true),
+        (r#"{"amount":49,"sentAt":1}"#, r#"{"amount":49.0,"sentAt":2}"#, false),
+        (r#"{"amount":49}"#, r#"{"amount":49,"currency":"usd"}"#, false),
+        (r#"{"amount":49,"customer":{"id":7,"seenAt":1}}"#, r#"{"amount":49,"customer":{"id":7,"seenAt":2}}"#, false),
+    ] {
+        let lab = open_for_one_task("lost-request");
+
+        send(&lab, "/events", &[first, second]);
+
+        let failure = lab.engine.settle().failure(None);
+        assert_eq!(failure.as_ref().is_some_and(|it| it.contains("instead of")), is_failure, "{second}: {failure:?}");
+        assert_eq!(failure.is_some(), is_failure, "{second}: {failure:?}");
+    }
+}

@@ -377,3 +377,23 @@ fn a_card_that_its_issuer_declines_cannot_be_attached() {
         assert_eq!(post(&lab, path, form)["error"]["code"], "card_declined", "{path}");
     }
 }
+
+#[test]
+fn a_key_that_is_resent_after_a_500_needs_a_chosen_contract() {
+    for (has_default_contract, fault, sends, expected) in [
+        (true, "error-after", 2, None),
+        (false, "error-after", 2, Some(Verdict::ExactlyOnce)),
+        (true, "error-after", 1, Some(Verdict::ExactlyOnce)),
+        (true, "lost-ack", 2, Some(Verdict::ExactlyOnce)),
+    ] {
+        let options = Options { has_default_contract, ..Options::default() };
+        let setup = Setup { lost: LossMode::Reset, ..setup(fault) };
+        let lab = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup, None, options).unwrap();
+
+        for _ in 0..sends {
+            post_with(&lab, "idempotency-key: k\r\n", "charges", &format!("{ORDER}&{CARD}"));
+        }
+
+        assert_eq!(verdict(&lab), expected, "{has_default_contract}, {fault}, {sends}");
+    }
+}

@@ -14,6 +14,8 @@ use crate::import::task::CallOutcome;
 
 /// The exit code of `timeout(1)`, which Codex uses too.
 pub(in crate::import) const EXIT_TIMED_OUT: i64 = 124;
+/// Claude Code's notice for a command that has reached its time limit.
+const MOVED_TO_BACKGROUND: &str = "moved to the background (ID: ";
 /// How harnesses say, before any output, that a command is still running. Its handle comes next. Each notice has the
 /// arguments with which an agent polls that handle.
 const RUNNING_NOTICES: [(&str, &[&str]); 7] = [
@@ -21,7 +23,7 @@ const RUNNING_NOTICES: [(&str, &[&str]); 7] = [
     ("Process running with session ID ", &["session_id"]),
     ("Script running with cell ID ", &["cell_id"]),
     // Claude Code.
-    ("moved to the background (ID: ", CLAUDE_CODE_POLL_ARGUMENTS),
+    (MOVED_TO_BACKGROUND, CLAUDE_CODE_POLL_ARGUMENTS),
     ("running in background with ID: ", CLAUDE_CODE_POLL_ARGUMENTS),
     ("backgrounded by user with ID: ", CLAUDE_CODE_POLL_ARGUMENTS),
     // Gemini CLI. Its `list_background_processes` has the exit codes of several commands, and is not read.
@@ -105,6 +107,12 @@ impl<'a> ShellOutput<'a> {
 
         let handle = from_handle.split(|letter: char| !letter.is_alphanumeric() && !"_-.".contains(letter)).next()?;
         Some(RunningCommand { handle: handle.trim_end_matches('.'), poll_arguments })
+    }
+
+    /// Whether the command is still running, although no time limit has moved it to the background. A server is
+    /// started like that, and some agents return from every command after a few seconds.
+    pub(in crate::import) fn is_running_by_choice(self) -> bool {
+        self.running_command().is_some() && !self.text.contains(MOVED_TO_BACKGROUND)
     }
 
     /// Copilot CLI's notice is the last line: `<command with shellId: 7 is still running …>`, or `<command started in

@@ -19,7 +19,7 @@ use std::collections::HashMap;
 
 use super::{CallNode, CallsBuilder, NodeIndex};
 use crate::evidence::Fingerprint;
-use crate::import::access::Access;
+use crate::evidence::access::Access;
 use crate::import::limit::{CANDIDATE_CALLS_MAX, Limit};
 use crate::import::spans::request::{Protocol, Request, is_logged_payload};
 use crate::import::spans::roles::SpanRole;

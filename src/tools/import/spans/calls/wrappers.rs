@@ -14,7 +14,7 @@
 //! ```
 
 use super::{CallNode, CallsBuilder};
-use crate::import::access::Access;
+use crate::evidence::access::Access;
 use crate::import::limit::SPAN_DEPTH_MAX;
 use crate::import::spans::request::{Protocol, Request, is_logged_payload};
 use crate::import::spans::span::Span;

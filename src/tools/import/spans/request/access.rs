@@ -5,7 +5,7 @@
 use serde_json::Value;
 
 use super::Protocol;
-use crate::import::access::Access;
+use crate::evidence::access::Access;
 use crate::import::options::TrackedOptions;
 use crate::import::pattern::Pattern;
 use crate::import::query;

@@ -11,8 +11,8 @@
 use std::collections::HashSet;
 
 use super::without_opening_parentheses;
+use crate::evidence::access::{self, Access};
 use crate::evidence::words;
-use crate::import::access::{self, Access};
 
 /// Built-in functions that only read. They are named like writes, or are often called without a table.
 const READING_FUNCTIONS: &str = "replace insert generate_series generate_subscripts regexp_replace date_add add_months \

@@ -5,7 +5,7 @@
 use std::collections::HashMap;
 
 use crate::evidence::Fingerprint;
-use crate::import::access;
+use crate::evidence::access;
 use crate::import::spans::calls::CallNode;
 use crate::import::spans::request::{Protocol, Request};
 use crate::import::spans::span::{Activity, Span};

@@ -15,8 +15,8 @@
 
 use super::{Level, TaskBuilder, TopTaskId, retry_location};
 use crate::evidence::Fingerprint;
+use crate::evidence::access::Access;
 use crate::evidence::history::{self, LoggedCall, TaskMembership};
-use crate::import::access::Access;
 use crate::import::format::LogFormat;
 use crate::import::guard_notes::{self, ToolCall};
 use crate::import::input::time::SECOND_NS;

@@ -9,7 +9,7 @@
 
 use std::collections::HashMap;
 
-use crate::import::access::Access;
+use crate::evidence::access::Access;
 use crate::import::purpose::Purpose;
 use crate::import::spans::annotations::InheritedAnnotations;
 use crate::import::spans::calls::CallNode;

@@ -2,8 +2,8 @@
 //!
 //! For example, `bash_session` and `run_code` may be runners, but `execute_trade` and `save_command` are not.
 
+use crate::evidence::access::Access;
 use crate::evidence::words;
-use crate::import::access::Access;
 
 // A runner's name has a word from one of these three lists.
 const SHELL_WORDS: &str = "bash shell sh terminal powershell cmd exec";

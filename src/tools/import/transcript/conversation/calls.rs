@@ -11,8 +11,8 @@
 use serde_json::{Map, Value};
 
 use super::{Conversation, WriteRange};
+use crate::evidence::access::{self, Access};
 use crate::evidence::{Fingerprint, spelling, words};
-use crate::import::access::{self, Access};
 use crate::import::format::LogFormat;
 use crate::import::options::TrackedOptions;
 use crate::import::purpose::Purpose;
@@ -124,8 +124,9 @@ impl Conversation {
         if is_checked_for_duplicates {
             WaitingCall::Writes(self.add_writes(uses, origin, format))
         } else if first_use.access == Access::Read {
-            let index = self.add_read(name, first_use, origin);
-            if !sql.is_empty() && match_result != MatchResult::Excluded {
+            let is_checked = !sql.is_empty() && match_result != MatchResult::Excluded;
+            let index = self.add_read(name, first_use, is_checked, origin);
+            if is_checked {
                 self.add_sql_read(first_use, sql, origin, format);
             }
             WaitingCall::Read(index)

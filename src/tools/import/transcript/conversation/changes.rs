@@ -13,7 +13,7 @@ use std::collections::HashMap;
 
 use super::Write;
 use crate::evidence::Fingerprint;
-use crate::import::access;
+use crate::evidence::access;
 
 /// Each list holds steps in ascending order.
 #[derive(Debug, Default)]

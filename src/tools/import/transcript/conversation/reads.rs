@@ -8,14 +8,23 @@
 
 use super::{Conversation, Write};
 use crate::evidence::Fingerprint;
+use crate::evidence::access;
+use crate::import::memory;
 use crate::import::purpose::Purpose;
 use crate::import::task::{CallOutcome, Found, Lookup};
 use crate::import::tool::ToolUse;
 use crate::import::transcript::{EntryOrigin, ToolResult};
-use crate::import::{access, memory};
 
 /// How many reads between the calls of a task are kept.
 const LOOKUPS_MAX: usize = 100;
+
+/// How many unrecognised commands timed out and ran again.
+#[derive(Clone, Copy, Debug, Default)]
+pub(in crate::import) struct Reruns {
+    pub all: usize,
+    /// Those that are no open call, such as a build.
+    pub unchecked: usize,
+}
 
 #[derive(Debug)]
 pub(super) struct Read {
@@ -33,7 +42,15 @@ pub(super) struct Read {
 
 impl Conversation {
     /// Stores a read when it is called. Returns the index to pass to [`Self::end_read`] with its result.
-    pub(super) fn add_read(&mut self, name_with_server: &str, tool: &ToolUse, origin: EntryOrigin) -> usize {
+    ///
+    /// `is_checked` says that a rerun makes the call open, as for a script, but not for a build.
+    pub(super) fn add_read(
+        &mut self,
+        name_with_server: &str,
+        tool: &ToolUse,
+        is_checked: bool,
+        origin: EntryOrigin,
+    ) -> usize {
         self.memory_usage.text_bytes += memory::bytes_for_long_names([tool.tool_name.as_str()]);
 
         // If `make` timed out and now runs again, any write hidden in it may happen twice. Count such reruns, so that
@@ -42,7 +59,8 @@ impl Conversation {
         if let Some(command) = unrecognised_command {
             let had_timed_out = self.timed_out_commands.remove(&command);
             if had_timed_out {
-                self.rerun_command_count += 1;
+                self.reruns.all += 1;
+                self.reruns.unchecked += usize::from(!is_checked);
             }
         }
 

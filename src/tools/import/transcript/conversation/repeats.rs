@@ -15,7 +15,7 @@ use serde_json::Value;
 use super::Write;
 use super::changes::Changes;
 use crate::evidence::Fingerprint;
-use crate::import::access::{self, Access};
+use crate::evidence::access::{self, Access};
 use crate::import::failure::ResultConfirmation;
 use crate::import::task::{CallOutcome, TimedOutcome};
 

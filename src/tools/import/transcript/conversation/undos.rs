@@ -6,7 +6,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use crate::import::access;
+use crate::evidence::access;
 
 #[derive(Debug, Default)]
 pub(super) struct Undos {

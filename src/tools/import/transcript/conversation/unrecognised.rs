@@ -19,7 +19,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use super::changes::Changes;
 use super::{Write, repeats};
 use crate::evidence::Fingerprint;
-use crate::import::access::Access;
+use crate::evidence::access::Access;
 use crate::import::doubt::DoubtKind;
 use crate::import::task::LoggedKey;
 use crate::import::tool::{self, WriteOutline};

@@ -10,8 +10,8 @@
 
 use serde_json::Value;
 
+use crate::evidence::access::{self, Access};
 use crate::evidence::words;
-use crate::import::access::{self, Access};
 use crate::import::format::LogFormat;
 use crate::import::input::item::trim_punctuation;
 use crate::import::options::TrackedOptions;
