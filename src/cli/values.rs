@@ -56,8 +56,6 @@ pub struct LookOptions {
 #[derive(Clone, Debug, Default, Args)]
 pub struct SetOptions {
     /// Strategies to compare, or all [default: the main four]
-    ///
-    /// The value "all" leaves out pinned-key and hashed-key.
     #[arg(long, value_name = "STRATEGY,...", value_delimiter = ',', value_parser = preset_or_all_parser::<Strategy>())]
     pub strategies: Vec<String>,
     /// Faults to compare, or all [default: the main four]

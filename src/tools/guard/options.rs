@@ -27,7 +27,7 @@ pub struct Options {
     ///
     /// If you set it, the guard assumes that the client does not see a result that arrives later. Set it just below the
     /// client's own timeout if the client times out without cancelling, or if it waits much longer than 59 s. Without
-    /// it, the Python SDK's repeat of a call that took over 4.5 s gets one warning.
+    /// it, the Python SDK's repeat of a call that took over 4.5 s gets a warning.
     #[arg(long, value_name = "TIME", value_parser = parse_timeout)]
     client_timeout: Option<SimDuration>,
     /// Resend a retry under the first call's key
