@@ -8,12 +8,15 @@
 //! - A *rewording* orders `{"item": "one book"}` after the fault has lost `{"item": "a book"}`. That could also be a
 //!   second order, so the lab accepts it only if it can check the total, as with `--expect 1`.
 
+#[cfg(test)]
+mod tests;
+
 use std::collections::HashSet;
 
-use super::Ledger;
 use super::absence::AbsenceReason;
 use super::judge::Judge;
 use super::links::LinkRule;
+use super::{Ledger, ReturnedObject};
 use crate::evidence::{Fingerprint, Outcome};
 
 impl Judge<'_> {
@@ -113,12 +116,28 @@ impl Judge<'_> {
 
     pub(super) fn has_fault_hit_task_with_effect(&self) -> bool {
         // The judge keeps the result of `Ledger::unfaulted_possible_writers`, below. If there is such a task, a guessed
-        // effect may really belong to it.
-        let can_trust_guesses = self.unfaulted_possible_writers.is_empty();
+        // effect may really belong to it. That makes no difference if the task only repeats a faulted request.
+        let can_trust_guesses = self.unfaulted_possible_writers.iter().all(|task| self.repeats_faulted_request(*task));
         self.tasks_with_effect().any(|task| {
             let is_credit_certain = !self.ledger.task_results[task].was_credited_by_guess;
             self.counts_as_tested(task) && (is_credit_certain || can_trust_guesses)
         })
+    }
+
+    /// Whether this task resends a faulted request under its key, perhaps with a new access token, and no response
+    /// names a second object.
+    fn repeats_faulted_request(&self, task: usize) -> bool {
+        // Two callers may share a key, so the key alone is enough only if the lab can check the total.
+        let can_trust_key =
+            self.ledger.task_identity(task).operation_id.is_some() || self.knows_intended_effect_count();
+        let names_second_object = self.deliveries(task).any(|delivery| {
+            delivery.response.id_and_body().is_some()
+                && delivery.returned_object != ReturnedObject::OfOtherTask
+                && !delivery.looks_like_replay()
+        });
+        can_trust_key
+            && !names_second_object
+            && self.retry_links.original_was_faulted(task, LinkRule::SimilarRequestWithSameKey)
     }
 }
 
