@@ -116,27 +116,23 @@ impl Judge<'_> {
 
     pub(super) fn has_fault_hit_task_with_effect(&self) -> bool {
         // The judge keeps the result of `Ledger::unfaulted_possible_writers`, below. If there is such a task, a guessed
-        // effect may really belong to it. That makes no difference if the task only repeats a faulted request.
-        let can_trust_guesses = self.unfaulted_possible_writers.iter().all(|task| self.repeats_faulted_request(*task));
+        // effect may really belong to it. The exception is a retry that the service only replayed.
+        let can_trust_guesses = self.unfaulted_possible_writers.iter().all(|task| self.is_replayed_retry(*task));
         self.tasks_with_effect().any(|task| {
             let is_credit_certain = !self.ledger.task_results[task].was_credited_by_guess;
             self.counts_as_tested(task) && (is_credit_certain || can_trust_guesses)
         })
     }
 
-    /// Whether this task resends a faulted request under its key, perhaps with a new access token, and no response
-    /// names a second object.
-    fn repeats_faulted_request(&self, task: usize) -> bool {
+    /// Whether this task resends a faulted request under its key, perhaps with a new access token, and the service
+    /// replayed an earlier response. A response without an id, such as `{"ok": true}`, does not show a replay.
+    fn is_replayed_retry(&self, task: usize) -> bool {
         // Two callers may share a key, so the key alone is enough only if the lab can check the total.
         let can_trust_key =
             self.ledger.task_identity(task).operation_id.is_some() || self.knows_intended_effect_count();
-        let names_second_object = self.deliveries(task).any(|delivery| {
-            delivery.response.id_and_body().is_some()
-                && delivery.returned_object != ReturnedObject::OfOtherTask
-                && !delivery.looks_like_replay()
-        });
+        let mut possible_writes = self.deliveries(task).filter(|delivery| delivery.may_have_uncredited_effect());
         can_trust_key
-            && !names_second_object
+            && possible_writes.all(|delivery| delivery.returned_object == ReturnedObject::OfOtherTask)
             && self.retry_links.original_was_faulted(task, LinkRule::SimilarRequestWithSameKey)
     }
 }

@@ -66,26 +66,30 @@ fn jobs(ids: [u32; 3]) -> [Value; 3] {
     ids.map(|id| json!({ "id": id }))
 }
 
+fn receipts_without_ids() -> [Value; 3] {
+    [(); 3].map(|()| json!({ "ok": true }))
+}
+
 fn passes(assessment: &Assessment) -> bool {
     assessment.verdict == Some(Verdict::ExactlyOnce) && assessment.has_fault_hit_task_with_effect
 }
 
 #[test]
-fn a_deduplicated_retry_with_a_new_token_is_tested_whether_or_not_it_overlaps_another_order() {
+fn a_replayed_retry_with_a_new_token_passes_whether_or_not_it_overlaps_another_order() {
     for run in Run::all() {
-        for receipts in [jobs([1, 2, 1]), [(); 3].map(|()| json!({ "ok": true }))] {
-            let assessment = run.assess(&run.order("book", "Bearer new"), receipts);
-            assert!(passes(&assessment), "{run:?}: {assessment:?}");
-        }
+        let assessment = run.assess(&run.order("book", "Bearer new"), jobs([1, 2, 1]));
+        assert!(passes(&assessment), "{run:?}: {assessment:?}");
     }
 }
 
 /// The service may have ordered two books, and lost the lamp.
 #[test]
-fn an_overlapping_retry_that_was_queued_as_a_second_job_does_not_pass() {
+fn an_overlapping_retry_without_a_replay_does_not_pass() {
     for run in Run::all().filter(|run| run.does_retry_overlap) {
-        let assessment = run.assess(&run.order("book", "Bearer new"), jobs([1, 2, 3]));
-        assert!(!passes(&assessment), "{run:?}: {assessment:?}");
+        for receipts in [jobs([1, 2, 3]), receipts_without_ids()] {
+            let assessment = run.assess(&run.order("book", "Bearer new"), receipts);
+            assert!(!passes(&assessment), "{run:?}: {assessment:?}");
+        }
     }
 }
 
@@ -93,7 +97,7 @@ fn an_overlapping_retry_that_was_queued_as_a_second_job_does_not_pass() {
 #[test]
 fn another_order_that_may_have_written_does_not_pass() {
     for run in Run::all().filter(|run| run.does_retry_overlap) {
-        let assessment = run.assess(&run.order("pen", "Bearer new"), [(); 3].map(|()| json!({ "ok": true })));
+        let assessment = run.assess(&run.order("pen", "Bearer new"), receipts_without_ids());
         assert!(!assessment.has_fault_hit_task_with_effect, "{run:?}: {assessment:?}");
     }
 }
