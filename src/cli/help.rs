@@ -56,7 +56,7 @@ fn move_values_to_long_help(arg: Arg) -> Arg {
     }
 
     let names = values.iter().map(PossibleValue::get_name).collect::<Vec<_>>().join(", ");
-    let description = arg.get_help().map(ToString::to_string).unwrap_or_default();
+    let description = arg.get_help().map_or_default(ToString::to_string);
     if description.len() + names.len() <= SHORT_HELP_MAX {
         return arg;
     }

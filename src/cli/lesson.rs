@@ -77,7 +77,7 @@ fn full_lesson_text(scenario_file: Option<&Path>) -> Result<String, String> {
     match lesson::Lesson::from_json(&text) {
         Ok(_) => Ok(text),
         Err(errors) => {
-            let problem = errors.into_iter().next().map(|error| error.message).unwrap_or_default();
+            let problem = errors.into_iter().next().map_or_default(|error| error.message);
             Err(format!("{name}: the task does not fit in a lesson ({problem}); shorten its arguments"))
         }
     }

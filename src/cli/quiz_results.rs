@@ -24,7 +24,7 @@ use crate::room::autosave::fresh_start;
 
 const FIRST_QUIZ_STEM: &str = "quiz-before";
 /// A saved first quiz that is older than this is taken to belong to another workshop.
-const FIRST_QUIZ_AGE_MAX: Duration = Duration::from_secs(12 * 3_600);
+const FIRST_QUIZ_AGE_MAX: Duration = Duration::from_hours(12);
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]

@@ -22,7 +22,7 @@ Examples:
 
 The directory also gets `once`, a tested library that pins the key, to copy into your project.
 
-The exercise needs at least Python 3.9 or Node.js 22.18, and no packages. If any of its files exists already, nothing \
+The exercise needs at least Python 3.9 or Node.js 26, and no packages. If any of its files exists already, nothing \
 is written.";
 
 const MANUAL_PATH: &str = "solution/README.md";
@@ -139,7 +139,7 @@ Next, write it to a new directory with one of these commands:
   {command} python exercise
   {command} typescript exercise
 
-Then read README.md in that directory. You need Python 3.9 or Node.js 22.18.
+Then read README.md in that directory. You need Python 3.9 or Node.js 26.
 ",
         steps = steps.join("\n"),
         command = recipe::COMMAND,

@@ -93,7 +93,7 @@ fn task_spans(trace: &Trace) -> Vec<Span> {
         };
         spans.push(Span {
             name: format!("task {}", trace.task_of(id).tool),
-            from: trace.events().iter().find(|event| event.agent == id).map(|event| event.at).unwrap_or_default(),
+            from: trace.events().iter().find(|event| event.agent == id).map_or_default(|event| event.at),
             to: agent.report.map_or(trace.end(), |(at, _)| at),
             facts: vec![("task.id", agent.task.to_string()), ("report", report), ("outcome", outcome)],
             ..Span::default()

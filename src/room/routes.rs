@@ -183,7 +183,7 @@ fn answer_json(room: &RoomState, reveal: &Reveal, device: DeviceId) -> Value {
 
 /// The body of `GET /room`.
 fn activity_json(room: &RoomState) -> Value {
-    let activity = room.workshop.as_ref().map(|workshop| workshop.broadcast.activity).unwrap_or_default();
+    let activity = room.workshop.as_ref().map_or_default(|workshop| workshop.broadcast.activity);
     json!({ "activity": activity, "hasSeats": room.seats().is_some(), "lesson": room.handout.availability() })
 }
 

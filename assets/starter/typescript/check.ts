@@ -2,10 +2,9 @@
 //
 // An old Node.js can run this file only while it is plain JavaScript, and no package.json beside it sets "type".
 
-const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-if (process.features.typescript && (major > 22 || minor >= 18)) {
+if (process.features.typescript && Number.parseInt(process.versions.node) >= 26) {
   void import("./checks/main.ts");
 } else {
-  console.error(`The exercise needs Node.js 22.18 or newer, with TypeScript support on. This is ${process.version}.`);
+  console.error(`The exercise needs Node.js 26 or newer, with TypeScript support on. This is ${process.version}.`);
   process.exitCode = 1;
 }

@@ -129,7 +129,7 @@ impl ProgressDisplay {
     }
 
     fn show(&mut self, Progress { check, number, total, remaining, .. }: Progress) {
-        let estimate = remaining.map(describe_remaining).unwrap_or_default();
+        let estimate = remaining.map_or_default(describe_remaining);
         let line = format!("  {number} of {total}: {check}{estimate}");
         match self {
             Self::Terminal { visible_line } if line != *visible_line => {

@@ -72,7 +72,7 @@ impl Advice {
     /// The full search, minus any long delays and copies that this service cannot handle.
     fn search_avoiding_service_weaknesses(&self, run: &RunSpec, full: Bounds) -> CiSearch {
         let sends_once = run.key_source().pin_options().is_some_and(PinOptions::sends_once);
-        let service_changes = self.changes().map(|changes| changes.service_changes()).unwrap_or_default();
+        let service_changes = self.changes().map_or_default(|changes| changes.service_changes());
         let keys_expire_too_soon = service_changes.contains(&ServiceChange::KeepKeysForever);
 
         // Leave out the delays that make a resend arrive after its key has expired. The margin in `recipe::lifetime` is

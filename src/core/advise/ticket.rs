@@ -110,13 +110,13 @@ impl Advice {
     pub fn ticket(&self) -> Ticket {
         let own_run = self.spec();
         let changes = if self.is_safe() { self.changes() } else { Some(Changes::for_run(own_run)) };
-        let client_changes = changes.as_ref().map(Changes::client_changes).unwrap_or_default();
+        let client_changes = changes.as_ref().map_or_default(Changes::client_changes);
         let recommended = changes.as_ref().map_or_else(|| own_run.clone(), Changes::spec_with_client_changes);
 
         let answers = AnswerSummary::new(self);
         let longest_request = longest_request_time(&recommended).max(longest_request_time(own_run));
         let blanks = Blanks { run: &recommended, lookup: answers.lookup(), longest_request };
-        let (first_step, other_steps) = match changes.as_ref().map(Changes::steps).unwrap_or_default() {
+        let (first_step, other_steps) = match changes.as_ref().map_or_default(Changes::steps) {
             [lease @ FixStep::Lease(_), rest @ ..] => (Some(lease.sentence(own_run)), rest),
             all => (None, all),
         };

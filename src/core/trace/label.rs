@@ -12,7 +12,7 @@ impl Trace {
     ///
     /// JSON output and the lab's routes use [`ChargeId`]'s own `ch_1` form for every task.
     pub fn effect_id(&self, id: ChargeId) -> String {
-        let agent = self.ledger().get(id.index()).map(|entry| entry.agent).unwrap_or_default();
+        let agent = self.ledger().get(id.index()).map_or_default(|entry| entry.agent);
         self.task_of(agent).effect().id(id.number())
     }
 

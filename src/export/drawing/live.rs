@@ -64,7 +64,7 @@ impl PictureEncoder {
         // row evenly.
         let grid = GridSize { columns, rows, row_height: stretched_height / 4 * 4 };
         // The first cell always belongs to the title bar, which has the background colour of the whole screen.
-        let background = picture.row(0).next().map(|(.., style)| style.ground).unwrap_or_default();
+        let background = picture.row(0).next().map_or_default(|(.., style)| style.ground);
         let shapes = shapes(picture, grid, background, Corners::Round);
 
         let sent = shapes.iter().map(|shape| match self.previous_indices.get(shape) {

@@ -35,7 +35,7 @@ pub(super) fn of_page(app: &App) -> Option<Element> {
 /// page, the code is collapsed below the table.
 fn code_figure(app: &App) -> Option<Element> {
     let staging = app.lesson_state().staging();
-    let code_steps = staging.code.as_ref().map(Code::steps).unwrap_or_default();
+    let code_steps = staging.code.as_ref().map_or_default(Code::steps);
     let listing = discussed_code(app).map(|code| listing(&code, code_steps));
     match staging.recipe_decisions() {
         [] => listing,

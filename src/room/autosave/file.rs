@@ -19,8 +19,8 @@ use super::lesson::{LessonOutline, SavedLesson};
 
 /// Version 2 added the lesson's outline, and version 3 the identity of its file and of each question.
 const FORMAT_VERSION: u32 = 3;
-const RESUME_AGE_MAX: Duration = Duration::from_secs(12 * 3_600);
-const DELETED_AFTER: Duration = Duration::from_secs(7 * 24 * 3_600);
+const RESUME_AGE_MAX: Duration = Duration::from_hours(12);
+const DELETED_AFTER: Duration = Duration::from_hours(7 * 24);
 /// A vote takes about 45 bytes, so this is enough for 2,000 devices that each vote 350 times.
 const BYTES_MAX: u64 = 32 << 20;
 

@@ -28,7 +28,7 @@ const TURN_RATE: Rate = Rate { burst: 100, per_second: 40 };
 /// Milliseconds of a worker's time per seat.
 const WORK_RATE: Rate = Rate { burst: 5_000, per_second: 250 };
 /// After this long without input, a seat may be closed to make space for another.
-const IDLE_AFTER: Duration = Duration::from_secs(30 * 60);
+const IDLE_AFTER: Duration = Duration::from_mins(30);
 /// An open page sends a turn every few seconds. After this long without a turn, the player counts as away.
 const AWAY_AFTER: Duration = Duration::from_secs(120);
 
@@ -196,7 +196,7 @@ impl Registry {
 
     /// The seat's current standing. After a resume, a returning player starts with their saved standing.
     pub(super) fn standing_of(&self, ticket: &TurnTicket) -> Standing {
-        self.seats.get(&ticket.device).map(|seat| seat.standing.clone()).unwrap_or_default()
+        self.seats.get(&ticket.device).map_or_default(|seat| seat.standing.clone())
     }
 
     /// The players to save, at most [`SEATS_MAX`]. If there are more, those who have not come back are dropped first.

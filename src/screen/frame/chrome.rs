@@ -66,7 +66,7 @@ pub(crate) fn draw_title_and_footer(
 
 /// Draws the title bar of a screen.
 pub(crate) fn title_bar(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>, title: &str, status: &str) {
-    let reminder = input.reminder.map(|reminder| format!("{reminder}{GAP}")).unwrap_or_default();
+    let reminder = input.reminder.map_or_default(|reminder| format!("{reminder}{GAP}"));
     draw_rule_with_titles(frame, row, input.appearance, (reminder + title).trim_end(), status);
 }
 

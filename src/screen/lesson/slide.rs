@@ -102,7 +102,7 @@ fn draw_code(frame: &mut Frame<'_>, body: Rect, input: &PageInput<'_>) {
     // A slide does not draw its run, but its code may be generated from that run.
     let trace = input.view.trace();
     let Some(code) = input.lesson.page_code(trace, &Snapshot::at(trace, input.view.clock.at)) else { return };
-    let recipe_steps = input.lesson.staging().code.as_ref().map(Code::steps).unwrap_or_default();
+    let recipe_steps = input.lesson.staging().code.as_ref().map_or_default(Code::steps);
     if input.lesson.is_on_recipe() && !input.shows_code {
         return recipe::draw(frame, body, input, recipe_steps, input.lesson.staging().recipe_decisions());
     }

@@ -242,8 +242,7 @@ impl Phones {
     /// Like [`Self::new`], for a room whose address can change. `find` returns the candidates, the best first.
     pub fn with_addresses(ballot: impl Ballot + 'static, find: impl Fn() -> Vec<JoinAddress> + 'static) -> Self {
         let choice = AddressChoice::new(find);
-        let (url, who_can_join) =
-            choice.chosen().map(|address| (address.url.clone(), address.who_can_join)).unwrap_or_default();
+        let (url, who_can_join) = choice.chosen().map_or_default(|address| (address.url.clone(), address.who_can_join));
         Self { address_choice: Some(choice), ..Self::new(ballot, url, who_can_join) }
     }
 }

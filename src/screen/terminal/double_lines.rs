@@ -22,8 +22,8 @@ impl DoubledRow {
     /// Adds the escape sequences that reset the old row before a frame's `text`, and double the new row after it.
     pub(super) fn resize_around(self, mut text: String) -> String {
         if !text.is_empty() {
-            text.insert_str(0, &self.old.map(reset).unwrap_or_default());
-            text += &self.new.map(set).unwrap_or_default();
+            text.insert_str(0, &self.old.map_or_default(reset));
+            text += &self.new.map_or_default(set);
         }
         text
     }

@@ -103,7 +103,7 @@ pub(crate) fn restore() {
     let _ = system::leave_raw_mode();
 
     // On a terminal without an alternate screen, the shell would inherit the line in double size.
-    let reset_size_sequence = DOUBLED_ROW.lock().take().map(double_lines::reset_and_clear).unwrap_or_default();
+    let reset_size_sequence = DOUBLED_ROW.lock().take().map_or_default(double_lines::reset_and_clear);
     let mut bytes = Vec::new();
     // A frame may have been cut short, so end its synchronized update and reset its colours.
     let _ = queue!(

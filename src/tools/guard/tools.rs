@@ -189,7 +189,7 @@ impl SyntheticResultShape {
             return Self::SpecificFields;
         }
 
-        match schema["required"].as_array().map(Vec::as_slice).unwrap_or_default() {
+        match schema["required"].as_array().map_or_default(Vec::as_slice) {
             [] => Self::AnyObject,
             [name] if name == "result" && accepts_any_string(&schema["properties"]["result"]) => Self::WrappedText,
             _ => Self::SpecificFields,

@@ -22,9 +22,9 @@ use super::BoxError;
 use super::tls::provider;
 
 /// Allows for a client whose clock is behind, as in a virtual machine.
-const BACKDATING: Duration = Duration::from_secs(24 * 3_600);
+const BACKDATING: Duration = Duration::from_hours(24);
 /// Apple's systems reject a server certificate that is valid for more than 825 days.
-const LIFETIME: Duration = Duration::from_secs(365 * 24 * 3_600);
+const LIFETIME: Duration = Duration::from_hours(365 * 24);
 /// RFC 7468, section 2.
 const PEM_LINE_LENGTH: usize = 64;
 

@@ -112,7 +112,7 @@ pub(super) fn warnings(hits: &[LimitHit], files: &[SourceFile]) -> Vec<String> {
     }
     let warning = |((file_index, limit), lines): ((usize, Limit), Vec<usize>)| {
         let first_line = lines.iter().filter(|line| **line > 0).min();
-        let line = first_line.map(|line| format!(":{line}")).unwrap_or_default();
+        let line = first_line.map_or_default(|line| format!(":{line}"));
         let calls = counted(lines.len(), "call");
         format!(
             "{}{line}: Not checked in full: {calls} reached the limit of {limit}. {}",

@@ -123,7 +123,7 @@ impl Report {
 
     /// States the evidence that the results rest on.
     fn evidence_note(&self) -> String {
-        let total = self.effects().map(|effects| format!(": {effects} in total")).unwrap_or_default();
+        let total = self.effects().map_or_default(|effects| format!(": {effects} in total"));
         match self.observations.count_reliability {
             CountReliability::Off => {
                 "Only responses were compared. Pass --count, --count-command or --count-tool to count effects."

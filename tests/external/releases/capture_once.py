@@ -1,6 +1,6 @@
 """Record the databases that a release's `once` writes: capture_once.py COMMIT PROGRAM.
 
-PROGRAM is the binary built from COMMIT. The four fixtures go to tests/data/once. Needs psycopg, Node.js 22.18 or newer,
+PROGRAM is the binary built from COMMIT. The four fixtures go to tests/data/once. Needs psycopg, Node.js 26 or newer,
 npm, and PostgreSQL's `initdb` and `postgres` on the PATH. It takes about five minutes, and mostly waits.
 `once` logs the timeouts and duplicates that this script causes.
 """

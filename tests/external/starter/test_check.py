@@ -147,7 +147,7 @@ def test_a_character_that_the_output_cannot_encode_is_escaped(exercise):
 def test_an_old_runtime_gets_a_message(exercise):
     result = exercise.execute([os.path.join(os.environ["OLD_RUNTIMES"], exercise.runner), exercise.file("check")])
     assert result.returncode == 1
-    assert re.fullmatch(r"The exercise needs (Python 3.9|Node.js 22.18) or newer.*\n", result.stderr)
+    assert re.fullmatch(r"The exercise needs (Python 3.9|Node.js 26) or newer.*\n", result.stderr)
 
 
 def test_a_wrong_set_up_gets_a_message(exercise):

@@ -288,5 +288,5 @@ fn a_fix_that_fails_an_ordinary_event_solves_its_level_but_not_at_par() {
     assert_grade(&with_lookup.grade, Mark::Solved);
     assert_contains(&with_lookup.grade.feedback, "buys it again");
     assert_grade(&hopeful.grade, Mark::Solved);
-    assert!(hopeful.failure_outside_moves.unwrap().spec().simulate().unwrap().ledger().is_empty());
+    assert_eq!(hopeful.failure_outside_moves.unwrap().spec().simulate().unwrap().ledger(), []);
 }

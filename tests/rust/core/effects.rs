@@ -213,7 +213,7 @@ fn the_default_noun_is_effect() {
         assert!(story.contains(said), "{story}");
     }
     for event in empty.events() {
-        assert!(!sentence(&empty, event).is_empty());
+        assert_ne!(sentence(&empty, event), "");
     }
 }
 

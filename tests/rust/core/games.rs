@@ -36,7 +36,7 @@ fn past(game: &Game, until: Time) -> Vec<String> {
             EventKind::Ended { .. } => None?,
             EventKind::AttemptStarted { key, .. } => format!("{:?}", key.map(|key| trace.key_text(key))),
             EventKind::Reported(report) => report.to_string(),
-            what => what.message().map(|id| trace.message_label(id)).unwrap_or_default(),
+            what => what.message().map_or_default(|id| trace.message_label(id)),
         };
         Some(format!("{} {} {} {detail}", event.at, event.agent, <&str>::from(event.what)))
     });
@@ -170,7 +170,7 @@ fn every_earlier_file_can_be_played_to_its_best_mark() {
         paths.into_iter().map(|path| (Challenge::from_json(&std::fs::read_to_string(&path).unwrap()).unwrap(), path));
     // The task of the others is to change a strategy, which is no game.
     let games: Vec<_> = challenges.filter(|(challenge, _)| challenge.kind != Kind::Fix).collect();
-    assert!(!games.is_empty());
+    assert!(!games.is_empty(), "no challenge was found");
 
     for (challenge, path) in sampled(games, 37) {
         let result = challenge.play_every_game();

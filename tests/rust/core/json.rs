@@ -58,7 +58,15 @@ fn invalid_i_json_is_rejected() {
         ("[1e400]", "[0]: found 1e400, allowed: a number up to 1.7976931348623157e308 (line 1, column 2)"),
         (
             r#"{"$serde_json::private::RawValue": "{}"}"#,
-            r#"["$serde_json::private::RawValue"]: the name is reserved, allowed: any other (line 1, column 2)"#,
+            "found a reserved field name, allowed: any other (line 1, column 2)",
+        ),
+        (
+            r#"{"a": [{"$serde_json::private::RawValue": "{}"}]}"#,
+            "found a reserved field name, allowed: any other (line 1, column 9)",
+        ),
+        (
+            r#"{"a": 1, "$serde_json::private::RawValue": "{}"}"#,
+            r#"["$serde_json::private::RawValue"]: the name is reserved, allowed: any other (line 1, column 10)"#,
         ),
     ] {
         assert_eq!(error_text(text), error, "{text}");

@@ -444,5 +444,5 @@ fn a_stop_must_name_one_point_that_its_page_reaches() {
     }
 
     let in_answer = json!({ "at": event("reported"), "say": "Now." });
-    assert!(found(&with(&[("/chapters/0/beats/1/question/reveal/stop", in_answer)])).is_empty());
+    assert_eq!(found(&with(&[("/chapters/0/beats/1/question/reveal/stop", in_answer)])), [] as [String; 0]);
 }

@@ -521,13 +521,13 @@ fn a_trace_copy_catches_up() {
     new.insert("note".to_owned(), "again".into());
     let new = retryscope::model::task::Args::new(new).expect("arguments");
     live.advance(Time::from_ms(30_000)).request(AgentId::default(), Some("b"), new, false).expect("room");
-    assert!(copy != *live.trace());
+    assert_ne!(copy, *live.trace());
     copy.catch_up(live.trace());
     assert!(copy == *live.trace() && copy.args_known() == live.trace().args_known());
     let mut renamed = copy.clone();
     renamed.observe(Observed { source: Text::new("a record"), ..copy.observed().expect("it was seen").clone() });
     copy.catch_up(&renamed);
-    assert!(copy == renamed);
+    assert_eq!(copy, renamed);
 }
 
 /// A scenario has few different arguments; clients from outside bring any number.

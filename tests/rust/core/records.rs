@@ -96,7 +96,7 @@ fn every_prefix_of_a_record_is_readable() {
             let run = from_text(&so_far.join("\n")).expect("a record that was cut short");
             Snapshot::at(&run, run.end());
         }
-        assert!(reader.finish().expect("a run") == trace);
+        assert_eq!(reader.finish().expect("a run"), trace);
     }
 }
 

@@ -273,7 +273,7 @@ fn a_scenario_must_be_one_json_object() {
         assert!(error_text.contains(expected), "{text}\n{error_text}\nshould say: {expected}");
     }
     let nested = format!(r#"{{"task": {}1{}}}"#, "[".repeat(100_000), "]".repeat(100_000));
-    assert!(!error_text(&nested).is_empty());
+    assert_ne!(error_text(&nested), "");
     assert!(error_text(&" ".repeat(2 << 20)).contains("allowed: at most 1048576 bytes"));
 }
 

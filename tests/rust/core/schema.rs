@@ -209,7 +209,7 @@ fn schema_and_reader_agree_on_mutated_files() {
                 let valid = validates(&schema, &schema, &other);
                 tried += 1;
                 taken += usize::from(read.is_ok());
-                let error_text = read.err().map(|errors| errors.to_string()).unwrap_or_default();
+                let error_text = read.err().map_or_default(|errors| errors.to_string());
                 let unstated = |line: &str| CROSS_FIELD_RULES.iter().any(|rule| line.contains(rule));
                 // The reader accepts this for older files, but editors should not offer it.
                 let is_legacy_null = place.ends_with("/service") && other.pointer(&place) == Some(&Value::Null);

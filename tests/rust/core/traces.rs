@@ -674,7 +674,7 @@ fn a_connection_error_is_prompt_and_inconclusive() {
         assert_eq!(world.belief_of(trace.agents().next().unwrap()).word(), "unknown", "{fault}");
         let escalates = naive(&json!({"fault": [fault], "strategy": {"onReset": "escalate"}}));
         assert_eq!(attempted(&escalates), [0], "{fault}");
-        assert!(when(&escalates, |what| matches!(what, EventKind::TimedOut { .. })).is_empty());
+        assert_eq!(when(&escalates, |what| matches!(what, EventKind::TimedOut { .. })), [] as [u64; 0]);
     }
     // A reset in either direction fails the lookup.
     for broken in ["request", "response"] {
@@ -750,8 +750,8 @@ fn a_queue_redelivers_until_acknowledged() {
     assert_eq!(committed(&run("10s", 3, "0s", "lose")), [2, 14, 26]);
     // A connection error is not an acknowledgement.
     assert_eq!(committed(&run("10s", 2, "0s", "reset")), [2, 14]);
-    assert!(trace.unused_faults().is_empty());
-    assert!(run("3s", 5, "0s", "deliver").unused_faults().is_empty());
+    assert_eq!(trace.unused_faults(), [] as [String; 0]);
+    assert_eq!(run("3s", 5, "0s", "deliver").unused_faults(), [] as [String; 0]);
 }
 
 #[test]

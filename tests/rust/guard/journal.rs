@@ -412,7 +412,7 @@ fn a_disputed_call_in_a_released_journal_withholds_its_repeat_once() {
     let setup = with_fixture("journal-6a7b9910.db");
     let postpone = "UPDATE calls SET held_until = 1 << 62, relevant_until = 1 << 62, replay_until = 1 << 62";
     assert_eq!(Connection::open(setup.journal()).unwrap().execute(postpone, []), Ok(1));
-    assert!(setup.unresolved().is_empty());
+    assert_eq!(setup.unresolved(), [] as [serde_json::Value; 0]);
     assert_eq!(query(&setup, "SELECT state FROM calls"), ["disputed"]);
     assert_eq!(query(&setup, FORMAT), query(&with_unknown_call(), FORMAT));
 

@@ -26,7 +26,7 @@ fn a_large_read_passes_unchanged_without_being_held() {
     let (id, _) = guard.forwarded("read", &json!({}));
     let line = large_result(&id.into(), 64 * MIB);
     guard.server_sends(&line);
-    assert!(guard.client_line() == line);
+    assert_eq!(guard.client_line(), line);
     if let Ok(status) = fs::read_to_string(format!("/proc/{}/status", guard.process.id())) {
         let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap();
         assert!(peak.trim_end_matches("kB").trim().parse::<usize>().unwrap() * 1024 < 48 * MIB, "{peak}");
@@ -42,7 +42,7 @@ fn a_large_read_passes_while_a_write_is_running_and_a_large_write_is_recorded() 
         let (id, _) = guard.forwarded("read", &json!({}));
         let line = large_result(&id.into(), bytes);
         guard.server_sends(&line);
-        assert!(guard.client_line() == line);
+        assert_eq!(guard.client_line(), line);
     }
     guard.server_sends(&large_result(&write["id"], MIB));
     guard.assert_quiet();

@@ -38,7 +38,7 @@ fn with_header(header: &str, body: &str) -> Content {
 fn multipart(boundary: &str, file: Option<&str>) -> Content {
     let part =
         |name: &str, content| format!("--{boundary}\r\ncontent-disposition: form-data; {name}\r\n\r\n{content}\r\n");
-    let file = file.map(|file| part(r#"name="file"; filename="a.txt""#, file)).unwrap_or_default();
+    let file = file.map_or_default(|file| part(r#"name="file"; filename="a.txt""#, file));
     let body = format!("{}{file}--{boundary}--\r\n", part(r#"name="purpose""#, "test"));
     with_header(&format!("content-type: multipart/form-data; boundary={boundary}"), &body)
 }

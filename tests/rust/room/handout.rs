@@ -105,7 +105,7 @@ fn the_lesson_is_offered_from_its_summary_on_until_the_talk_starts_again() {
     session.press(Action::FirstPage);
     session.assert_nothing_is_offered();
     session.press(Action::End);
-    assert!(session.download().body == file);
+    assert_eq!(session.download().body, file);
 }
 
 #[test]
@@ -120,7 +120,7 @@ fn a_lesson_without_a_summary_is_offered_on_its_last_page_as_export_writes_it() 
     session.press(Action::PageBack);
     session.press(Action::PageForward);
     let Response { headers, body, .. } = session.download();
-    assert!(body == page::lesson(&lesson, false).expect("short runs"));
+    assert_eq!(body, page::lesson(&lesson, false).expect("short runs"));
     assert!(body.contains("Thank you") && !body.contains("Only for the speaker."));
     for header in [
         "content-type: text/html; charset=utf-8",
@@ -134,7 +134,7 @@ fn a_lesson_without_a_summary_is_offered_on_its_last_page_as_export_writes_it() 
     assert_eq!((head.status, head.body.as_str()), (200, ""));
     assert_eq!(session.phone.ask("POST", PATH, "", "").status, 405);
     // A download manager may not send the cookie.
-    assert!(Phone::new(session.room.address()).ask("GET", PATH, "", "").body == body);
+    assert_eq!(Phone::new(session.room.address()).ask("GET", PATH, "", "").body, body);
 }
 
 #[test]

@@ -28,7 +28,7 @@ fn wait_for_double_size(session: &Session) -> String {
     let [(upper, '3'), (lower, '4')] = session.doubled_rows()[..] else { panic!("{:?}", session.doubled_rows()) };
     let output = session.lock();
     let screen = output.terminal.screen();
-    let (_, columns) = screen.size();
+    let columns = screen.size().1.get();
     let rows: Vec<String> = screen.rows(0, columns).map(|row| row.trim_end().to_owned()).collect();
     let text = &rows[usize::from(upper)];
     assert_eq!((lower, &rows[usize::from(lower)]), (upper + 1, text));

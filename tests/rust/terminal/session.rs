@@ -90,11 +90,7 @@ impl Session {
             slave: Some(pair.slave),
             child: None,
             program: 0,
-            received: Arc::new(Mutex::new(Output {
-                bytes: Vec::new(),
-                shown: 0,
-                terminal: vt100::Parser::new(24, 80, 0),
-            })),
+            received: Arc::new(Mutex::new(Output { bytes: Vec::new(), shown: 0, terminal: vt100::Parser::default() })),
             pause_reading: Arc::default(),
             is_closing: Arc::default(),
             mode_before: String::new(),
@@ -240,8 +236,8 @@ impl Session {
 
     pub(crate) fn resize(&self, columns: u16, rows: u16) {
         // The emulator panics at tiny sizes and uses too much memory at huge ones.
-        let width = columns.clamp(80, 500);
-        let height = rows.clamp(24, 200);
+        let width = columns.clamp(80, 500).try_into().expect("a column");
+        let height = rows.clamp(24, 200).try_into().expect("a row");
         self.lock().terminal.screen_mut().set_size(height, width);
         let master = self.master.as_ref().expect("an open window");
         master.resize(size(columns, rows)).expect("a resize");
@@ -308,7 +304,7 @@ impl Session {
         let screen = received.terminal.screen();
         let (rows, columns) = screen.size();
         let mut attributes = TextAttributes { bold: false, inverse: false, colours: false };
-        for (row, column) in (0..rows).flat_map(|row| (0..columns).map(move |c| (row, c))) {
+        for (row, column) in (0..rows.get()).flat_map(|row| (0..columns.get()).map(move |c| (row, c))) {
             let Some(cell) = screen.cell(row, column) else {
                 continue;
             };
@@ -377,7 +373,7 @@ impl Session {
         wait_for("the last row to be painted", || {
             let received = self.lock();
             let screen = received.terminal.screen();
-            let columns = screen.size().1;
+            let columns = screen.size().1.get();
             let last = screen.rows(0, columns).last();
             screen.alternate_screen() && last.is_some_and(|row| !row.trim().is_empty())
         });

@@ -67,7 +67,7 @@ fn list_entry(finding: &Finding) -> FindingEntry {
         FindingKind::Missing => Severity::Other,
     };
     let mut entry = FindingEntry::new(severity, finding.kind.to_string(), finding.headline(), finding.location());
-    let line = finding.line.map(|line| format!(":{line}")).unwrap_or_default();
+    let line = finding.line.map_or_default(|line| format!(":{line}"));
     entry.set_short_location(format!("{}{line}", finding.file));
     for detail in finding.details() {
         entry.add_detail(detail.label, detail.text);

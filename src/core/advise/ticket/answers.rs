@@ -21,7 +21,7 @@ use crate::recipe::vendor::{self, Vendor};
 /// For example, `Stripe (v1)`, `Stripe (v1), edited` or `Your service (keys kept 5 minutes)`.
 pub fn service_title(contract: &Contract) -> String {
     if let Some(vendor) = Vendor::of(contract) {
-        let api = vendor.api.as_ref().map(|api| format!(" ({api})")).unwrap_or_default();
+        let api = vendor.api.as_ref().map_or_default(|api| format!(" ({api})"));
         let edited = if is_unedited_preset(contract) { "" } else { ", edited" };
         format!("{}{api}{edited}", vendor.name)
     } else if !contract.stores_keys() {

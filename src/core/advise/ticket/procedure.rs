@@ -167,7 +167,7 @@ impl Blanks<'_> {
 
     /// The vendor's own sentences at the start of a step, if it has any.
     fn opening(&self, sentences: Option<&str>) -> String {
-        sentences.map(|sentences| self.fill(sentences) + " ").unwrap_or_default()
+        sentences.map_or_default(|sentences| self.fill(sentences) + " ")
     }
 
     /// How long the client may resend. `None` if it sends once.

@@ -262,7 +262,7 @@ pub fn one_of(choice: &[&str]) -> String {
 }
 
 fn did_you_mean(suggestion: Option<&str>) -> String {
-    suggestion.map(|name| format!(" (did you mean \"{name}\"?)")).unwrap_or_default()
+    suggestion.map_or_default(|name| format!(" (did you mean \"{name}\"?)"))
 }
 
 /// The allowed name that `name` probably misspells: `maxAttempts` for `maxAttemps`.

@@ -24,14 +24,9 @@ pub fn utf8(bytes: Vec<u8>) -> Result<String, Error> {
 
 /// Line and column of a byte in a text, the column in characters.
 pub(super) fn line_and_column(text: &str, offset: usize) -> (usize, usize) {
-    let before = &text[..char_start(text, offset)];
+    let before = &text[..text.floor_char_boundary(offset)];
     let line_start = before.rfind('\n').map_or(0, |newline| newline + 1);
     (before.matches('\n').count() + 1, before[line_start..].chars().count() + 1)
-}
-
-/// The start of the character that holds the byte at `offset`, or the end of the text.
-fn char_start(text: &str, offset: usize) -> usize {
-    (0..=offset.min(text.len())).rev().find(|at| text.is_char_boundary(*at)).unwrap_or_default()
 }
 
 /// Rewrites a `serde_json` syntax error for the file's author.
@@ -42,7 +37,7 @@ pub(super) fn explain(text: &str, error: &serde_json::Error) -> Error {
 
     // serde_json counts lines and columns from 1, and columns in bytes.
     let line_start: usize = text.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
-    let mut offset = char_start(text, line_start + error.column().saturating_sub(1));
+    let mut offset = text.floor_char_boundary(line_start + error.column().saturating_sub(1));
     if is_control_character {
         // serde_json points at the character before the invalid one.
         offset += text[offset..].chars().next().map_or(0, char::len_utf8);
@@ -57,6 +52,8 @@ pub(super) fn explain(text: &str, error: &serde_json::Error) -> Error {
         "found text after the end, allowed: one JSON value".to_owned()
     } else if serde_message == "EOF while parsing a value" && text.trim().is_empty() {
         "found nothing, allowed: a JSON value".to_owned()
+    } else if serde_message == "unsupported nesting of RawValue" {
+        "found a reserved field name, allowed: any other".to_owned()
     } else if is_control_character {
         "found a control character in a string, allowed: its escape, such as \\n or \\t".to_owned()
     } else if error.is_eof() {

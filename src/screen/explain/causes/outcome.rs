@@ -93,7 +93,7 @@ impl RunHistory<'_> {
 
         let settling_cause = person_decision.or(shortcut);
         let main_cause = settling_cause.as_ref().or(obstacles.last());
-        let main_sentence = main_cause.map(|cause| cause.sentence.clone()).unwrap_or_default();
+        let main_sentence = main_cause.map_or_default(|cause| cause.sentence.clone());
         let (headline, detail) = if is_outcome_outdated {
             (main_sentence, String::new())
         } else {

@@ -57,8 +57,7 @@ pub(super) fn draw(
     for sentence in input.lesson.narration() {
         footer_text.add(SectionPriority::Required, wrap_prose(appearance, StyleRole::Text, sentence, columns));
     }
-    footer_text
-        .add(SectionPriority::Required, link.map(|link| link_lines(appearance, link, columns)).unwrap_or_default());
+    footer_text.add(SectionPriority::Required, link.map_or_default(|link| link_lines(appearance, link, columns)));
 
     let bar_count = capped_u16(bars.len());
     let chart_rows = area.height.saturating_sub(capped_u16(title_text.required_rows() + footer_text.required_rows()));

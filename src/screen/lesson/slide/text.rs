@@ -115,10 +115,7 @@ fn text_block(input: &PageInput<'_>, title: Option<&str>, link: Option<&str>, co
     let appearance = input.view.appearance;
     let columns = usize::from(columns);
     let mut text = TextBlock::default();
-    text.add(
-        SectionPriority::Required,
-        title.map(|title| headline::lines(appearance, title, columns)).unwrap_or_default(),
-    );
+    text.add(SectionPriority::Required, title.map_or_default(|title| headline::lines(appearance, title, columns)));
     for (index, paragraph) in paragraph_lines(appearance, input.lesson.narration(), columns).into_iter().enumerate() {
         if index > 0 || title.is_some() {
             text.add_optional_space();

@@ -210,7 +210,7 @@ fn rules_of_game(level: &Challenge) -> String {
     let tricks = counted(rules.move_limit, "trick");
     // If the challenge lists its tricks, the game's buttons show them.
     if rules.lists_tricks() {
-        let par = rules.par.map(|par| format!(" The best solution needs {par} (par).")).unwrap_or_default();
+        let par = rules.par.map_or_default(|par| format!(" The best solution needs {par} (par)."));
         return format!("You have {tricks}.{par}");
     }
     format!("You have {tricks}, with {}.", allowed_faults(level))

@@ -119,7 +119,7 @@ fn move_label(game: &Game, game_move: Move) -> String {
         .to_owned(),
         Move::Trick(trick) => trick_label(game, trick),
         Move::Release(hand) => {
-            format!("release {}", game.message_in_hand(hand).map(|held| message_name(trace, held)).unwrap_or_default())
+            format!("release {}", game.message_in_hand(hand).map_or_default(|held| message_name(trace, held)))
         }
         Move::ToggleCircumstance(index) => {
             let mark = if game.has_played(game_move) { "x" } else { " " };

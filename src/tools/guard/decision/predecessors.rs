@@ -35,7 +35,7 @@ impl DecisionInput<'_> {
             continued_call: continued_call.map(|earlier| earlier.record.id),
             previous_poll: previous_poll.map(|earlier| earlier.record.id),
             follows_slow_call: recent.is_some_and(|earlier| earlier.record.client_saw_success_late()),
-            superseded_calls: latest.map(|latest| self.superseded_by(latest, repeated_calls)).unwrap_or_default(),
+            superseded_calls: latest.map_or_default(|latest| self.superseded_by(latest, repeated_calls)),
         }
     }
 

@@ -130,7 +130,7 @@ impl Proxy<'_> {
             }
         }
 
-        let mut held_requests = open_id.map(|id| self.withdraw_question(&id)).unwrap_or_default();
+        let mut held_requests = open_id.map_or_default(|id| self.withdraw_question(&id));
         held_requests.push(held);
         let id = self.new_guard_request_id();
         let line = json!({ "jsonrpc": "2.0", "id": id, "method": "elicitation/create", "params": params });
@@ -143,7 +143,7 @@ impl Proxy<'_> {
         let params = json!({ "requestId": id, "reason": "the question is no longer current" });
         let line = json!({ "jsonrpc": "2.0", "method": "notifications/cancelled", "params": params });
         self.send_to_client(line.to_string());
-        self.questions.open.remove(id).map(|question| question.held_requests).unwrap_or_default()
+        self.questions.open.remove(id).map_or_default(|question| question.held_requests)
     }
 
     /// Lets the held requests go on if `guard resolve`, another client or a late result has settled their question.

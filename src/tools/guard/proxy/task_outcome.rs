@@ -82,7 +82,7 @@ impl Proxy<'_> {
 /// Builds the error that the tool would have returned if it had thrown an exception. Its code, `Internal`, gives the
 /// outcome `Failed`, unless the message says more, as "timed out" does.
 fn error_response_for_status(status: &str, status_message: Option<&str>) -> Message {
-    let cause = status_message.map(|cause| format!(": {cause}")).unwrap_or_default();
+    let cause = status_message.map_or_default(|cause| format!(": {cause}"));
     let response = rpc::error(ErrorCode::Internal, &Value::Null, &format!("the task has the status {status}{cause}"));
     Message::parse(response.to_string())
 }

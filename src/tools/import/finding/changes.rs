@@ -35,8 +35,8 @@ fn collect_changes(path: &str, before: Option<&Value>, after: Option<&Value>, ch
         return;
     }
 
-    let old_text: Vec<char> = before.map(unquoted_text).unwrap_or_default().chars().collect();
-    let new_text: Vec<char> = after.map(unquoted_text).unwrap_or_default().chars().collect();
+    let old_text: Vec<char> = before.map_or_default(unquoted_text).chars().collect();
+    let new_text: Vec<char> = after.map_or_default(unquoted_text).chars().collect();
     changes.push(ChangedArgument {
         path: Text::new(path),
         before: before.is_some().then(|| differing_part(&old_text, &new_text)),

@@ -288,7 +288,7 @@ impl CallDetails {
         }
 
         let access = access::guess(record, protocol, &operation, options);
-        let mut payload = body.map(|body| Payload::new(&operation, body, options)).unwrap_or_default();
+        let mut payload = body.map_or_default(|body| Payload::new(&operation, body, options));
         // Two writes that are known to be empty are identical, unlike two whose bodies were not logged.
         if access.may_duplicate() && record.body.as_ref().is_some_and(Map::is_empty) {
             payload.arguments = Some(Arc::new(Arguments::from_payload(Map::new())));

@@ -129,7 +129,7 @@ impl Call {
     }
 
     pub(in crate::import) fn argument_map(&self) -> Map<String, Value> {
-        self.arguments.as_ref().map(|arguments| arguments.to_shown_map()).unwrap_or_default()
+        self.arguments.as_ref().map_or_default(|arguments| arguments.to_shown_map())
     }
 
     /// Identifies the payload, apart from its key and fields that change by themselves, such as a timestamp.

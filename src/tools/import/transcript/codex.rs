@@ -55,7 +55,7 @@ fn parse_line(line: &Value) -> Option<ParsedRecord> {
             }
             // The payload is an item of OpenAI's Responses API, or else a chat message.
             let parsed = responses::parse(payload).or_else(|| messages::parse(payload));
-            parsed.map(|parsed| parsed.entries).unwrap_or_default()
+            parsed.map_or_default(|parsed| parsed.entries)
         }
         "event_msg" => event_entries(payload),
         "item.started" => started_item(&line["item"]),

@@ -31,7 +31,7 @@ fn recorded_screens(strategy: &str, fault: &str) -> Vec<Vec<String>> {
     let mut lines = cast.lines().map(|line| serde_json::from_str::<Value>(line).expect("JSON a line"));
     let header = lines.next().expect("a header");
     assert_eq!((&header["version"], &header["width"], &header["height"]), (&2.into(), &80.into(), &24.into()));
-    let mut terminal = vt100::Parser::new(SIZE.1, SIZE.0, 0);
+    let mut terminal = emulator(SIZE.0, SIZE.1);
     let mut last = 0.0;
     let screens = lines.map(|line| {
         let at = line[0].as_f64().expect("a time");
@@ -59,10 +59,14 @@ fn a_recording_moves_and_ends_on_the_final_screen() {
     assert!(heads.len() >= 5 && heads.is_sorted(), "the delayed request creeps down: {heads:?}");
 }
 
+fn emulator(columns: u16, rows: u16) -> vt100::Parser {
+    vt100::Parser::new(rows.try_into().expect("a row"), columns.try_into().expect("a column"), 0)
+}
+
 #[test]
 fn ansi_output_matches_the_plain_text() {
     let picture = Picture::of(&screen(&scenario("naive-retry", "lost-ack"), None), SIZE);
-    let mut terminal = vt100::Parser::new(SIZE.1 + 1, SIZE.0, 0);
+    let mut terminal = emulator(SIZE.0, SIZE.1 + 1);
     terminal.process(picture.ansi().replace('\n', "\r\n").as_bytes());
     assert_eq!(rows(&terminal).join("\n") + "\n", picture.text());
     assert!(picture.ansi().contains("\u{1b}[38;5;"), "with colours, whatever NO_COLOR says");

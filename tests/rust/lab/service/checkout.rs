@@ -18,9 +18,7 @@ const CARD: &str = "payment_method=pm_card_visa";
 
 /// The response body, or `Null` after a reset.
 fn post_with(lab: &Lab, headers: &str, path: &str, form: &str) -> Value {
-    exchange(lab, &request("POST", &format!("/v1/{path}"), headers, form))
-        .map(|response| response.body)
-        .unwrap_or_default()
+    exchange(lab, &request("POST", &format!("/v1/{path}"), headers, form)).map_or_default(|response| response.body)
 }
 
 fn post(lab: &Lab, path: &str, form: &str) -> Value {

@@ -125,7 +125,7 @@ fn no_frame_of_redelivery_speaks_of_one_charge_above_two() {
     });
 
     let with_duplicate: Vec<String> = frames.filter(|shown| shown.contains("DUPLICATE")).collect();
-    assert!(!with_duplicate.is_empty());
+    assert_ne!(with_duplicate, [] as [String; 0]);
     for shown in with_duplicate {
         assert!(!shown.contains("one charge"), "{shown}");
     }

@@ -52,7 +52,7 @@ fn the_pinned_keys_page_keeps_its_rewording_although_nothing_new_is_sent() {
     }
     press_unchecked(&mut app, "> <");
     press(&mut app, "5");
-    assert!(*app.trace().spec().key_source() == KeySource::Hashed);
+    assert_eq!(*app.trace().spec().key_source(), KeySource::Hashed);
     assert_eq!(charges(&app), [2]);
 }
 

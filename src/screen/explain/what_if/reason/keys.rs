@@ -29,7 +29,7 @@ pub(super) fn ignored_keys(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<
         if !after.has_pinned_key() {
             return Some("The retry has the same key, but a key helps only if the service honours it.".to_owned());
         }
-        let fix = advice_to_stop_resending(after).map(|fix| format!(" Fix: {fix}.")).unwrap_or_default();
+        let fix = advice_to_stop_resending(after).map_or_default(|fix| format!(" Fix: {fix}."));
         return Some(format!("The harness resends its key, but the service ignores it and acts again.{fix}"));
     }
 
@@ -79,7 +79,7 @@ pub(super) fn key_expiry(before: RunFacts<'_>, after: RunFacts<'_>) -> Option<St
     let is_overtaken = after.attempts_that_took_effect().last() == Some(&1);
     let repeat = if is_overtaken { "the late request 1" } else { "the retry" };
     let forgets = format!("The service forgets the key after {retention}, so {repeat} looks new.");
-    let alternative = advice_to_stop_resending(after).map(|fix| format!(", or {fix}")).unwrap_or_default();
+    let alternative = advice_to_stop_resending(after).map_or_default(|fix| format!(", or {fix}"));
     // The original run confirms this fix: it kept its keys longer, and had no duplicate.
     Some(format!("{forgets} Fix: keep keys longer{alternative}."))
 }

@@ -243,7 +243,7 @@ fn verdict_or_notice(input: &ViewInput<'_>, state: &AdviceState, area: Rect) -> 
     text.extend(if would_cut_conditions { wrapped(StyleRole::Good, SHORT_SAFE_VERDICT) } else { verdict });
 
     // The second line gives an example of a failure, or explains what "safe" means.
-    let explanation = verdict_lines.get(1).map(|line| wrapped(StyleRole::Text, line)).unwrap_or_default();
+    let explanation = verdict_lines.get(1).map_or_default(|line| wrapped(StyleRole::Text, line));
     if text.len() + explanation.len() <= rows {
         text.extend(explanation);
     }

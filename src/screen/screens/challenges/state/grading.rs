@@ -192,7 +192,7 @@ impl<K: PartialEq, T> ResultCache<K, T> {
     fn slot(&self, key: K) -> ResultSlot<T> {
         let mut entries = self.0.lock();
         let earlier = entries.iter().position(|(other, _)| *other == key).and_then(|index| entries.remove(index));
-        let slot = earlier.map(|(_, slot)| slot).unwrap_or_default();
+        let slot = earlier.map_or_default(|(_, slot)| slot);
         entries.truncate(CAPACITY - 1);
         entries.push_front((key, Arc::clone(&slot)));
         slot

@@ -26,7 +26,7 @@ pub(crate) fn moves(game: &Game) -> String {
 
 fn describe_move(game: &Game, played: &PlayedMove) -> String {
     let trace = game.trace();
-    let message = game.message_of(played).map(|message| message_name(trace, message)).unwrap_or_default();
+    let message = game.message_of(played).map_or_default(|message| message_name(trace, message));
     let words = match played.player_move {
         Move::Trick(Trick::Crash) => format!("crash {}", agent_name(trace, AgentId::default())),
         Move::Trick(trick) => format!("{} {message}", trick_label(game, trick)),

@@ -51,7 +51,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, body: Rect, input: &ViewInput<'_>, wha
 }
 
 fn selected_message_name(trace: &Trace, what_if: &MessageFaults) -> String {
-    what_if.selected_message().map(|message| wording::message_name(trace, message)).unwrap_or_default()
+    what_if.selected_message().map_or_default(|message| wording::message_name(trace, message))
 }
 
 fn any_option_changes_outcome(trace: &Trace, what_if: &MessageFaults) -> bool {

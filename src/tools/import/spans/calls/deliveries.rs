@@ -48,7 +48,7 @@ impl CallsBuilder<'_> {
         for (index, span, request) in unmatched {
             let content = content_hash(&request.key, request);
             let same_content = content.and_then(|content| calls_by_content.get(&content));
-            let candidates = same_content.map(Vec::as_slice).unwrap_or_default();
+            let candidates = same_content.map_or_default(Vec::as_slice);
             let call_node = if let Some(call_node) = self.choose_call(candidates, span) {
                 call_node
             } else {

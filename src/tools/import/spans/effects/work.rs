@@ -60,7 +60,7 @@ impl<'a> UnitsOfWork<'a> {
         let by_transaction = match database {
             Some(database) => {
                 let in_unit =
-                    self.boundaries.get(&(self.unit_id(write), database.system)).map(Vec::as_slice).unwrap_or_default();
+                    self.boundaries.get(&(self.unit_id(write), database.system)).map_or_default(Vec::as_slice);
                 let outcome = self.outcome_of_handler(write).unwrap_or(presumed_handler_outcome);
                 Durability::of_write(in_unit, database, span.end_or_start(), outcome)
             }

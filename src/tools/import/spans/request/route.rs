@@ -27,7 +27,7 @@ pub(super) fn target(record: &SpanRecord, operation: &str, strings: &mut Interne
 
 /// The parameters of the query, without those that say nothing about the operation.
 pub(super) fn query_parameters(record: &SpanRecord) -> Map<String, Value> {
-    let mut parameters = record.query().map(payload_from_form).unwrap_or_default();
+    let mut parameters = record.query().map_or_default(payload_from_form);
     parameters.retain(|name, _| {
         !CACHE_BUSTERS.contains(&name.as_str()) && !fields::is_credential(name) && !is_retry_setting(name)
     });

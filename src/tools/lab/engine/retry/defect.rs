@@ -143,7 +143,7 @@ impl RetryDefect {
         let list = |names: &[String]| names.iter().map(|name| masked(name)).collect::<Vec<_>>().join(", ");
         let what = match &self.detail {
             DefectDetail::LostContent { body_sizes, field } => {
-                let field = field.as_ref().map(|field| format!(", and {}", field.describe())).unwrap_or_default();
+                let field = field.as_ref().map_or_default(|field| format!(", and {}", field.describe()));
                 format!("lost its body: it had {}{field}", body_sizes.describe("byte"))
             }
             DefectDetail::EncodedTwice => "had a body that was serialised or compressed twice".to_owned(),

@@ -39,8 +39,7 @@ fn table(simulator: &LiveSimulator) -> String {
     for (task, charge_id) in &first_charge_by_task {
         let times = executions_by_task[*task];
         let charge = simulator.charge(*charge_id);
-        let tool_and_arguments =
-            charge.map(|charge| wording.argument_texts(&charge.args).join(" ")).unwrap_or_default();
+        let tool_and_arguments = charge.map_or_default(|charge| wording.argument_texts(&charge.args).join(" "));
         _ = writeln!(table, "{} {times:>3}  {tool_and_arguments}", if times > 1 { "!" } else { " " });
     }
 

@@ -14,14 +14,13 @@ impl AdviceContext<'_> {
         if self.is_duplicate_a_copy {
             return format!("Only the service can stop a copy. If the API has no keys, {CHECK_RESENDERS}.");
         }
-        let test =
-            self.missing_at_most_once_options().map(|options| format!(", and test with {options}")).unwrap_or_default();
+        let test = self.missing_at_most_once_options().map_or_default(|options| format!(", and test with {options}"));
         format!("If the API has no keys, do not resend: report unknown{test}.")
     }
 
     /// Follows the advice to turn off retries and report unknown, and says how to test such a client.
     pub(super) fn at_most_once_hint(&self) -> String {
-        self.missing_at_most_once_options().map(|options| format!("Test that with {options}.")).unwrap_or_default()
+        self.missing_at_most_once_options().map_or_default(|options| format!("Test that with {options}."))
     }
 
     /// For a client that sends idempotency keys and may have to report unknown. Names the options that let it pass.
@@ -36,8 +35,7 @@ impl AdviceContext<'_> {
             names => format!(" Keep the copies with --faults all,{names}."),
         };
         self.missing_at_most_once_options()
-            .map(|options| format!("To accept that report, pass {options}{contract}.{copies}"))
-            .unwrap_or_default()
+            .map_or_default(|options| format!("To accept that report, pass {options}{contract}.{copies}"))
     }
 
     /// The options to add for a test with `--at-most-once`. Such a test also needs a count of the effects. `None` if

@@ -34,7 +34,7 @@ impl RunSummary {
     }
 
     pub(in crate::lab::report) fn text_without_coverage(&self, scenario_expect: Option<&Expect>) -> String {
-        let mut text = self.suite.as_ref().map(SuiteResult::line).unwrap_or_default();
+        let mut text = self.suite.as_ref().map_or_default(SuiteResult::line);
         text.extend(self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n")));
         text.extend(self.request_facts.lines().map(|line| line + ".\n"));
         text.extend(self.strict_failure().map(|failure| format!("Failed {failure}.\n")));
