@@ -97,8 +97,9 @@ fn keep_ends(text: &str, bytes_per_end: usize) -> Cow<'_, str> {
     if text.len() <= 2 * bytes_per_end {
         return text.into();
     }
-    let boundary = |at: usize| (0..=at).rev().find(|at| text.is_char_boundary(*at)).unwrap_or_default();
-    format!("{} {}", &text[..boundary(bytes_per_end)], &text[boundary(text.len() - bytes_per_end)..]).into()
+    let head = &text[..text.floor_char_boundary(bytes_per_end)];
+    let tail = &text[text.floor_char_boundary(text.len() - bytes_per_end)..];
+    format!("{head} {tail}").into()
 }
 
 /// Replaces paths, addresses, options and the names of tests with `_`, because they may contain any word.

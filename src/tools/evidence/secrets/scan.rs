@@ -248,8 +248,7 @@ fn is_secret_in_context(before: &str, word: &str) -> bool {
 /// word, so reading all of it each time could take quadratic time.
 fn until_token_limit(text: &str) -> &str {
     const TOKEN_BYTES_MAX: usize = 512;
-    let end = (0..=TOKEN_BYTES_MAX.min(text.len())).rev().find(|at| text.is_char_boundary(*at));
-    &text[..end.unwrap_or_default()]
+    &text[..text.floor_char_boundary(TOKEN_BYTES_MAX)]
 }
 
 /// The `user:password` of a URL, given the text after `://`. A user alone may be a token.
