@@ -27,7 +27,7 @@ pub fn addresses() -> Vec<InterfaceAddress> {
     use netdev::interface::types::InterfaceType::{Ppp, ProprietaryVirtual, Tunnel};
 
     let mut addresses = Vec::new();
-    for interface in netdev::get_interfaces().iter().filter(|interface| interface.is_up() && interface.is_running()) {
+    for interface in netdev::interfaces().filter(|interface| interface.is_up() && interface.is_running()) {
         // On Windows, `name` is a GUID. On macOS, `name` shows the kind of interface, as in `utun3`.
         let name = match &interface.friendly_name {
             Some(friendly_name) if cfg!(windows) => friendly_name,
