@@ -10,7 +10,7 @@ import sys
 from contextlib import suppress
 from typing import Any, NamedTuple
 
-import httpx
+import httpx2
 import stripe
 from psycopg_pool import ConnectionPool
 
@@ -44,7 +44,7 @@ def open_pool() -> ConnectionPool:
 
 async def send_payment(key: str, args: Args) -> Response:
     # A connection cannot outlive its event loop, so each attempt has its own client.
-    http_client = stripe.HTTPXClient(timeout=httpx.Timeout(TIMEOUT_SECONDS, connect=CONNECT_TIMEOUT_SECONDS))
+    http_client = stripe.HTTPXClient(timeout=httpx2.Timeout(TIMEOUT_SECONDS, connect=CONNECT_TIMEOUT_SECONDS))
     # In production, remove `base_addresses` and the default key, which are for the lab.
     client = stripe.StripeClient(
         os.environ.get("STRIPE_API_KEY", "sk_test_lab"),
@@ -77,7 +77,7 @@ async def create_payment(client: stripe.StripeClient, key: str, args: Args) -> R
         # The SDK's own timeout applies to each read, and not to the whole request.
         intent = await asyncio.wait_for(request, TIMEOUT_SECONDS)
     except stripe.StripeError as error:
-        if isinstance(error.__cause__, (httpx.ConnectError, httpx.ConnectTimeout)):
+        if isinstance(error.__cause__, (httpx2.ConnectError, httpx2.ConnectTimeout)):
             raise NotSentError(error.__cause__) from error
         if not error.http_status or error.http_status < 400:
             raise  # There was no response, or it was unreadable.
