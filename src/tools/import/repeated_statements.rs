@@ -1,8 +1,8 @@
 //! No reader of SQL recognises every write: `SELECT process(id) FROM orders` looks like a read. So SQL that ended
 //! ambiguously is [open](super::open_call) if a later call repeats any of its statements, with any tool or host.
 //!
-//! An unrecognised command, such as `./payroll.sh`, may hide a write too. It counts as one statement, but is open only
-//! after a timeout or without a result, because agents rerun a script after most other errors.
+//! An unrecognised command, such as `./payroll.sh`, may hide a write too. Each one counts as a statement, but is open
+//! only after a timeout or without a result, because agents rerun a script after most other errors.
 
 use std::collections::HashMap;
 
@@ -17,8 +17,8 @@ pub(super) struct Statements {
     hashes: Vec<Fingerprint>,
     /// Whether one of them is an `ALTER TABLE`.
     pub alters_table: bool,
-    /// Whether the only statement is an unrecognised command.
-    pub is_command: bool,
+    /// False if all of them are unrecognised commands.
+    pub has_sql: bool,
 }
 
 impl Statements {
@@ -30,22 +30,22 @@ impl Statements {
             let text: String = lines.flat_map(str::split_whitespace).collect();
             if !text.is_empty() {
                 self.hashes.push(Fingerprint::of(text.to_lowercase()));
+                self.has_sql = true;
             }
         }
     }
 
     pub(super) fn add_command(&mut self, command: Fingerprint) {
         self.hashes.push(command);
-        self.is_command = true;
     }
 
     /// Whether a repeat after this outcome makes the call open.
     pub(super) fn is_left_in_doubt_by(&self, outcome: CallOutcome) -> bool {
-        if self.is_command { outcome == CallOutcome::TimedOut } else { outcome.is_ambiguous() }
+        if self.has_sql { outcome.is_ambiguous() } else { outcome == CallOutcome::TimedOut }
     }
 
     pub(super) const fn open_call_kind(&self) -> OpenCallKind {
-        if self.is_command { OpenCallKind::RepeatedCommand } else { OpenCallKind::RepeatedSql }
+        if self.has_sql { OpenCallKind::RepeatedSql } else { OpenCallKind::RepeatedCommand }
     }
 
     pub(super) const fn is_empty(&self) -> bool {

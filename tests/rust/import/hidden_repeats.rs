@@ -13,6 +13,7 @@ use crate::support::generators::run;
 
 const ORDER: &str = "-m 5 https://shop.example.test/orders -d item=book";
 const CURL_TIMEOUT: &str = "curl: (28) Operation timed out after 5001 milliseconds with 0 bytes received\n";
+const CURL_WARNING: &str = "Warning: Problem : HTTP error. Will retry in 1 seconds. 2 retries left.\n";
 const COMMAND_TIMEOUT: &str = "Command timed out after 2m 0.0s";
 const PAYROLL: &str = "./payroll.sh 2027-01";
 
@@ -54,6 +55,52 @@ fn curls_own_retry_of_a_write_without_a_key_fails_the_check() {
 }
 
 #[test]
+fn any_try_of_curl_that_may_have_had_an_effect_fails_the_check_although_the_last_one_succeeds() {
+    const NO_CONNECTION: &str =
+        "curl: (28) Failed to connect to shop.example.test port 443 after 5001 ms: Timeout was reached\n";
+    let page = |title| format!("<html>\n<head><title>{title}</title></head>\n</html>\n");
+    let error = |status| format!("curl: (22) The requested URL returned error: {status}\n{CURL_WARNING}");
+    for (options, earlier_tries, expected) in [
+        ("-si", "HTTP/1.1 502 Bad Gateway\r\n\r\nHTTP/1.1 201 Created\r\n\r\n".to_owned(), 2),
+        ("-si", "HTTP/2 429 \r\n\r\n{}HTTP/2 504 \r\n\r\nHTTP/2 201 \r\n\r\n".to_owned(), 2),
+        ("-si", "HTTP/2 429 \r\n\r\nHTTP/2 201 \r\n\r\n".to_owned(), 0),
+        ("-si", "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 201 Created\r\nKeep-Alive: timeout=5\r\n\r\n".to_owned(), 0),
+        ("-sv", "< HTTP/1.1 502 Bad Gateway\n< HTTP/1.1 201 Created\n".to_owned(), 2),
+        ("-sv", "* Operation timed out after 1000 milliseconds with 0 bytes received\n".to_owned(), 2),
+        ("-s", page("502 Bad Gateway"), 2),
+        ("-s", page("Top 500 songs"), 0),
+        ("-s", r#"{"error":"502 Bad Gateway"}"#.to_owned(), 2),
+        ("-s", "{\"id\":\"t1\",\"title\":\"Login timed out\"}\n".to_owned(), 0),
+        ("", CURL_WARNING.to_owned(), 2),
+        ("", page("429 Too Many Requests") + CURL_WARNING, 0),
+        ("", format!(r#"{{"error":"rate limit exceeded"}}{CURL_WARNING}"#), 0),
+        ("", page("429 Too Many Requests") + CURL_WARNING + CURL_WARNING, 2),
+        ("-f", error(429), 0),
+        ("-f", error(429) + &error(502), 2),
+        ("-sS", NO_CONNECTION.repeat(2), 0),
+        ("-sS", format!("{NO_CONNECTION}{CURL_TIMEOUT}"), 2),
+        ("-sSL", NO_CONNECTION.to_owned(), 2),
+    ] {
+        let input = json!({"command": format!("curl --retry 3 {options} {ORDER}")});
+        let output = format!(r#"{earlier_tries}{{"id":"o2"}}"#);
+
+        assert_eq!(status(&chat(&[call("Bash", &input, &output)]), &[]), expected, "{options}: {output}");
+        let span = tool("a1", "Bash", &input, 10..100).with("gen_ai.tool.call.result", output.as_str());
+        assert_eq!(status(&otlp(&[span]), &[]), expected, "span, {options}: {output}");
+    }
+}
+
+#[test]
+fn an_error_that_curl_retried_under_a_key_does_not_block_a_later_write() {
+    let output = format!(r#"{CURL_WARNING}{{"id":"o1"}}"#);
+    let order = bash(&format!("curl --retry 2 -H 'Idempotency-Key: k1' {ORDER}"), &output);
+
+    let log = chat(&[order, call("create_note", &json!({"text": "Ordered"}), "ok")]);
+
+    assert_eq!(status(&log, &[]), 0);
+}
+
+#[test]
 fn an_unrecognised_command_that_timed_out_and_ran_again_is_open() {
     let moved = "Command did not complete within its 120s timeout and was moved to the background (ID: b1).";
     for first_result in [&flagged(COMMAND_TIMEOUT), moved] {
@@ -74,9 +121,69 @@ fn an_unrecognised_command_that_timed_out_and_ran_again_is_open() {
 }
 
 #[test]
+fn a_command_runs_again_whatever_surrounds_it_in_its_line() {
+    let timeout = flagged(COMMAND_TIMEOUT);
+    for (one, other) in [
+        (PAYROLL, "./payroll.sh 2027-01 2>&1 | tail -20"),
+        (PAYROLL, "nohup ./payroll.sh 2027-01 > out.log 2>&1 &"),
+        (PAYROLL, "pkill -f payroll; ./payroll.sh 2027-01; echo $?"),
+        (PAYROLL, "git status && bash -x payroll.sh 2027-01"),
+        (PAYROLL, "bash -c './payroll.sh 2027-01'"),
+        (PAYROLL, "./migrate.sh && ./payroll.sh 2027-01"),
+        ("python run.py", "source .venv/bin/activate && python3 -u run.py"),
+        ("python -c 'billing.run()'", "timeout 600 python -c 'billing.run()' | tail"),
+        ("cargo run --bin payroll", "cargo run --bin payroll"),
+        ("docker compose run worker", "docker compose run worker"),
+        ("make payroll", "make payroll"),
+    ] {
+        for [first, second] in [[one, other], [other, one]] {
+            let log = chat(&[bash(first, &timeout), bash(second, "done")]);
+
+            assert_eq!(status(&log, &[]), 2, "{first}, then {second}");
+        }
+    }
+}
+
+#[test]
+fn two_lines_that_share_only_their_setup_or_their_program_are_no_repeat() {
+    let timeout = flagged(COMMAND_TIMEOUT);
+    for (first, second) in [
+        ("source .venv/bin/activate && python a.py", "source .venv/bin/activate && python b.py"),
+        ("export ENV=1; pkill node; ./a.sh", "export ENV=1; pkill node; ./b.sh"),
+        ("ssh db1 ./payroll.sh", "ssh db2 ./payroll.sh"),
+        ("for m in 1 2; do ./payroll.sh $m; done", "for m in 3 4; do ./payroll.sh $m; done"),
+        ("./payroll.sh < january.csv", "./payroll.sh < february.csv"),
+        ("./a.sh | python parse.py", "./b.sh | python parse.py"),
+        (PAYROLL, "cat ./payroll.sh"),
+    ] {
+        let log = chat(&[bash(first, &timeout), bash(second, "done")]);
+
+        assert_eq!(status(&log, &[]), 0, "{first}, then {second}");
+    }
+}
+
+#[test]
 fn a_read_a_build_a_test_or_another_command_may_follow_a_timeout() {
     let timeout = flagged(COMMAND_TIMEOUT);
-    for line in ["npm test", "cargo build --release", "pytest -x", "npm ci", "make -j8", "grep -r TODO /srv"] {
+    for line in [
+        "npm test",
+        "cargo build --release",
+        "pytest -x",
+        "npm ci",
+        "make -j8",
+        "grep -r TODO /srv",
+        "make -j 8 all",
+        "make -C src",
+        "cmake --build out",
+        "gcc a.c",
+        "python -m unittest",
+        "cargo nextest run",
+        "npm i",
+        "yarn",
+        "tar czf a.tgz a",
+        "source .venv/bin/activate && pytest",
+        "export CI=1 && npm test",
+    ] {
         assert_eq!(status(&chat(&[bash(line, &timeout), bash(line, "done")]), &[]), 0, "{line}");
     }
     for (first_result, second) in [
@@ -94,6 +201,9 @@ fn alter_table_is_no_read_unless_it_is_a_search_for_those_words() {
     for (name, input, expected) in [
         ("query", json!({"sql": WIDEN}), 2),
         ("query", json!({"query": WIDEN}), 2),
+        ("query", json!({"query": format!("DO $$ BEGIN {WIDEN}; END $$")}), 2),
+        ("query", json!({"sql": "ALTER IGNORE TABLE prices MODIFY amount int"}), 2),
+        ("query", json!({"query": "how to alter table columns"}), 0),
         ("Bash", json!({"command": format!("psql -c '{WIDEN}'")}), 2),
         ("query", json!({"sql": "SELECT * FROM audit WHERE text = 'x; ALTER TABLE prices'"}), 0),
         ("search_docs", json!({"query": "ALTER TABLE add column"}), 0),

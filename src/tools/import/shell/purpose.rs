@@ -47,18 +47,6 @@ pub(super) fn of(command: &Command) -> Purpose {
     if only_reads { Purpose::Read } else { Purpose::MayAct }
 }
 
-/// Whether a command that may act is neither a local utility, nor named like a build or a test.
-pub(super) fn may_hide_write(command: &Command) -> bool {
-    const BUILD_WORDS: &str = "test tests spec e2e build compile lint check typecheck fmt format vet install \
-        tsc pytest jest vitest eslint playwright rspec tox ci package assemble dev";
-    let Some(program) = command.words.first().map(|path| base_name(path)) else { return false };
-    let operands = command.words[1..].iter().filter(|word| !word.starts_with('-')).take(2);
-    let mut names = [program].into_iter().chain(operands.map(|word| base_name(word)));
-    let is_default_make = program == "make" && command.words[1..].iter().all(|word| word.starts_with('-'));
-    let builds = is_default_make || names.any(|name| words::list_contains_any(BUILD_WORDS, &words::split(name)));
-    of(command) == Purpose::MayAct && !builds && !words::list_contains(super::programs::LOCAL_UTILITIES, program)
-}
-
 /// False if the log does not show the statements, as for `psql -f refund.sql`.
 fn sends_only_queries(arguments: &[String], input: Option<&StandardInput>) -> bool {
     let runs_file = arguments.iter().any(|word| word.rsplit('.').next() == Some("sql"));

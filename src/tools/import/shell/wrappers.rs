@@ -132,10 +132,12 @@ fn ssh_command(arguments: &[String]) -> Option<WrappedCommand> {
 fn container_command(arguments: &[String]) -> Option<WrappedCommand> {
     let takes_value = |option: &str| !option.contains('=') && !words::list_contains(CONTAINER_FLAGS, option);
     let (container, rest) = skip_options(after_exec_or_run(arguments)?, takes_value).split_first()?;
+    // Without a command, the container runs its own, which the log does not show.
+    let first_word = rest.first()?;
 
     let mut command = Vec::new();
     // If options follow the image, as in `curlimages/curl -d a=1 URL`, the image's name is taken for the program.
-    if rest.first().is_some_and(|word| word.starts_with('-')) {
+    if first_word.starts_with('-') {
         let image_without_tag = container.split(':').next()?;
         command.push(image_without_tag.to_owned());
     }

@@ -360,7 +360,7 @@ fn outcome_after_own_retry(record: &SpanRecord, call: &CallDetails, result: Opti
     let error = record.error_message();
     let text = result.unwrap_or(&error);
     let output = ShellOutput { text, is_flagged_as_error: record.has_failed, exit_code: None, is_whole: true };
-    place.may_have_resent(output).then(|| place.outcome(output))
+    place.outcome_before_own_retry(output)
 }
 
 /// `None` unless the guard replied to a tool call. A tracer may log that reply as the result or as the error.

@@ -42,6 +42,12 @@ fn runs_write(tokens: &[&str]) -> bool {
     has_writing_statement(tokens) || calls_from.is_some_and(|start| calls_writing_function(&tokens[start..]))
 }
 
+/// MariaDB allows `ALTER ONLINE IGNORE TABLE`.
+pub(super) fn runs_alter_table(tokens: &[&str]) -> bool {
+    let is_executed = tokens.first().is_some_and(|verb| starts_statement(verb)) && !defines_code(tokens);
+    is_executed && tokens.windows(2).any(|pair| matches!(pair, ["alter", "table" | "online" | "ignore"]))
+}
+
 fn starts_statement(word: &str) -> bool {
     words::list_contains(ENCLOSING_VERBS, word) || words::list_contains(REPEATABLE_VERBS, word)
 }
