@@ -91,6 +91,16 @@ fn any_try_of_curl_that_may_have_had_an_effect_fails_the_check_although_the_last
 }
 
 #[test]
+fn the_report_names_curls_own_retry_as_the_cause() {
+    let log = chat(&[bash(&format!("curl -sS --retry 2 {ORDER}"), &CURL_TIMEOUT.repeat(3))]);
+
+    let report = text(&log);
+
+    assert_contains(&report, &["curl's --retry may have sent it again", "no other write"]);
+    assert_eq!(import_json(&log)["openCalls"][0]["kind"], "write");
+}
+
+#[test]
 fn an_error_that_curl_retried_under_a_key_does_not_block_a_later_write() {
     let output = format!(r#"{CURL_WARNING}{{"id":"o1"}}"#);
     let order = bash(&format!("curl --retry 2 -H 'Idempotency-Key: k1' {ORDER}"), &output);
@@ -234,6 +244,7 @@ fn an_agent_that_stops_through_a_tool_has_repeated_nothing() {
     let gateway = json!({"action": "finish", "params": message});
     for later in [
         vec![call("finish_order", &message, "ok")],
+        vec![bash("docker run refunds", "ok"), call("finish", &message, "ok")],
         vec![call("mcp__checkout__finish", &message, "ok")],
         vec![call("execute_action", &gateway, "ok")],
         vec![call("finish", &refund_input, "ok")],

@@ -87,6 +87,8 @@ pub(in crate::import) struct CallContext {
     pub next_write: Option<Task>,
     /// The next call that was sent and [may act](crate::import::purpose). It need not be a recognised write.
     pub next_action: Option<LogPosition>,
+    /// Whether the call's own command may have sent it twice, without a key.
+    pub may_have_resent: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,6 +114,7 @@ impl CallContext {
             trace_or_session_id: task.trace_or_session_id.clone(),
             next_write,
             next_action,
+            may_have_resent: false,
         }
     }
 }
