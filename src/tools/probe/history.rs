@@ -62,7 +62,7 @@ pub(super) enum Bodies {
 
 /// The steps in time order.
 pub(super) fn plan(seed: u64, bodies: Bodies) -> Vec<Step> {
-    let mut planner = Planner { seed, draws: 0, operation: 0, now: 0, steps: Vec::new() };
+    let mut planner = Planner::new(seed);
     for (operation, pattern) in PATTERNS.into_iter().enumerate() {
         planner.operation = operation;
         // Spread the starts over three response times.
@@ -78,6 +78,13 @@ pub(super) fn plan(seed: u64, bodies: Bodies) -> Vec<Step> {
     planner.steps
 }
 
+/// One operation with copies throughout the time of its handler, and with no other disturbance.
+pub(super) fn plan_of_copies(seed: u64) -> Vec<Step> {
+    let mut planner = Planner::new(seed);
+    planner.copies();
+    planner.steps
+}
+
 struct Planner {
     seed: u64,
     draws: u64,
@@ -87,6 +94,10 @@ struct Planner {
 }
 
 impl Planner {
+    const fn new(seed: u64) -> Self {
+        Self { seed, draws: 0, operation: 0, now: 0, steps: Vec::new() }
+    }
+
     fn random_in(&mut self, range: Range<Percent>) -> Percent {
         self.draws += 1;
         let bits = draw::bits(self.seed, Stream::Sample, self.draws);
@@ -173,7 +184,7 @@ pub(super) fn shorter_plans(steps: &[Step], suspect: Option<usize>) -> Vec<Vec<S
     // Try each operation alone, then only each operation's first step, and then the plan without each operation.
     let mut candidates: Vec<Vec<Step>> = Vec::new();
     for &kept in &operations {
-        candidates.push(steps.iter().copied().filter(|step| step.operation == kept).collect());
+        candidates.push(steps_of(steps, kept));
     }
     candidates.push(first_steps(steps));
     for &dropped in operations.iter().rev() {
@@ -193,6 +204,10 @@ pub(super) fn shorter_plans(steps: &[Step], suspect: Option<usize>) -> Vec<Vec<S
 
     candidates.retain(|candidate| !candidate.is_empty() && candidate.len() < steps.len());
     candidates
+}
+
+pub(super) fn steps_of(steps: &[Step], operation: usize) -> Vec<Step> {
+    steps.iter().copied().filter(|step| step.operation == operation).collect()
 }
 
 /// The first request of each operation. These are enough to show that operations disturb one another.

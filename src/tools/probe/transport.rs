@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 use hyper::Response;
 use hyper::body::Bytes;
 use serde_json::Value;
-use tokio::sync::Barrier;
+use tokio::sync::{Barrier, Mutex};
 use tokio::time::timeout;
 
 use super::template::{Endpoint, McpFraming, Request, SessionKind};
@@ -39,6 +39,8 @@ pub(super) enum SyncPoint {
 #[derive(Clone)]
 pub(super) enum SendMode {
     AwaitResponse,
+    /// Like `AwaitResponse`, but the requests that share this lock never overlap, so none can overtake another.
+    InTurn(Arc<Mutex<()>>),
     /// Waits at `sync_point` until every copy is there. The wait has a timeout, because a single-threaded server cannot
     /// accept every copy while the first is incomplete.
     Simultaneous {
@@ -75,6 +77,10 @@ pub(super) enum PreparedMessage {
 
 impl PreparedMessage {
     pub(super) async fn send(self, send_mode: SendMode, limit: Duration) -> RawExchange {
+        let _turn = match &send_mode {
+            SendMode::InTurn(turn) => Some(Arc::clone(turn).lock_owned().await),
+            _ => None,
+        };
         // The inner `send` overwrites this with the time at which the request really leaves. A return value would be
         // lost in a timeout, which drops the future.
         let mut sent_at = Instant::now();

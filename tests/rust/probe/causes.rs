@@ -4,8 +4,10 @@ use retryscope_core::recipe;
 
 use crate::probe::differential;
 use crate::probe::machine::State::{KeyDone, KeyRunning, Main};
-use crate::probe::machine::Step::{self, ClaimBeforeBody, ReadAnyBody, ReadBody, Release, SendStored, Store, Work};
-use crate::probe::machine::{Body, Busy, Mutation, Repeat, Style};
+use crate::probe::machine::Step::{
+    self, Cancel, ClaimBeforeBody, Commit, ReadAnyBody, ReadBody, Release, SendStored, Store, Work,
+};
+use crate::probe::machine::{Mutation, Style};
 use crate::probe::run::{COUNT, DATA, OPTIONAL, in_parallel, probe, quick_cases, skip_slow};
 use crate::probe::service::{Quirk, Service};
 
@@ -66,7 +68,8 @@ fn assert_told_apart(cases: impl Iterator<Item = Case>) {
                 run
             }
             Defect::Mutation(mutation) => {
-                let style = Style { busy: Busy::Conflict, repeat: Repeat::Marked, body: Body::Id };
+                // The slow checks time their requests.
+                let style = if subject.slow_checks.is_empty() { Style::PLAIN } else { Style::SLOW };
                 differential::probe(mutation, style, &[COUNT, subject.options, skip].concat())
             }
         };
@@ -118,6 +121,29 @@ fn the_causes_of_a_race_are_told_apart() {
     ];
 
     assert_told_apart(quick_cases(2, cases));
+}
+
+#[test]
+fn a_copy_that_is_overtaken_does_not_blame_the_claim() {
+    let subject = mutant(Mutation(KeyRunning, &[Step::Busy], &[Step::FallBehind, Release, Step::Busy]));
+    // The probe may name the refusal alone, or as one of two possible causes.
+    assert_told_apart([subject.slow_checks("concurrent").has_cause("refused")].into_iter());
+}
+
+#[test]
+fn a_history_blames_a_hang_up_only_if_the_duplicate_needs_it() {
+    let cases = [
+        // With this seed, the first operation to run twice is one on which the probe hangs up.
+        with_quirks(&[Quirk::NoLock])
+            .options(&["--seed=1"])
+            .slow_checks("history")
+            .has_cause("neither locked nor stored"),
+        mutant(Mutation(Main, &[Cancel, Commit, Work], &[Commit, Work, Cancel]))
+            .slow_checks("history")
+            .has_cause("when the client hangs up"),
+    ];
+
+    assert_told_apart(quick_cases(1, cases));
 }
 
 #[test]

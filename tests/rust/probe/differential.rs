@@ -49,6 +49,7 @@ fn style(number: usize) -> Style {
         busy: [Busy::Conflict, Busy::RetryAfter, Busy::Wait][number % 3],
         repeat: [Repeat::Marked, Repeat::Unmarked, Repeat::Refused][(number + number / 12) % 3],
         body: [Body::Id, Body::Envelope, Body::OrderNumber, Body::Constant][number % 4],
+        ..Style::PLAIN
     }
 }
 
@@ -123,8 +124,7 @@ fn every_mutant_fails_the_right_check() {
 
 #[test]
 fn a_failing_history_is_shrunk_and_names_its_seed() {
-    let style = Style { busy: Busy::Conflict, repeat: Repeat::Marked, body: Body::Id };
-    let run = probe(REFUSAL_RELEASES, style, &["--skip=concurrent,disconnect"]);
+    let run = probe(REFUSAL_RELEASES, Style::PLAIN, &["--skip=concurrent,disconnect"]);
     let history = run.check("history");
     assert_eq!(run.with_status("fail"), "history", "{}", run.summary());
     assert!(history["trials"][0]["requests"].as_array().unwrap().len() <= 8, "{history}");

@@ -1,6 +1,6 @@
 //! An idempotent service as a state machine whose steps are data, so that a test can mutate one of them.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::io::{Read as _, Write as _};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::Arc;
@@ -12,8 +12,6 @@ use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 use crate::probe::service::{Request, has_hung_up};
-
-const WORK: Duration = Duration::from_millis(50);
 
 /// A list of steps. A request starts in `Main`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -38,6 +36,8 @@ pub(crate) enum Step {
     /// Checks and locks the key in two steps, and only then reads the body. Between the steps, every other open
     /// connection makes its check.
     ClaimBeforeBody,
+    /// The first request with each key to come here pauses, and then starts again. So a later request overtakes it.
+    FallBehind,
     /// Stores a 400 and ends, unless the body is JSON.
     Validate,
     Work,
@@ -86,6 +86,15 @@ pub(crate) struct Style {
     pub(crate) busy: Busy,
     pub(crate) repeat: Repeat,
     pub(crate) body: Body,
+    /// How long [`Step::Work`] takes.
+    pub(crate) work: Duration,
+}
+
+impl Style {
+    pub(crate) const PLAIN: Self =
+        Self { busy: Busy::Conflict, repeat: Repeat::Marked, body: Body::Id, work: Duration::from_millis(50) };
+    /// For tests that need a request to arrive during a particular step, even on a busy machine.
+    pub(crate) const SLOW: Self = Self { work: Duration::from_millis(200), ..Self::PLAIN };
 }
 
 pub(crate) type Program = HashMap<State, Vec<Step>>;
@@ -131,6 +140,8 @@ pub(crate) struct Machine {
     program: Program,
     style: Style,
     keys: Mutex<HashMap<String, Entry>>,
+    /// The keys of which one request has fallen behind.
+    delayed_keys: Mutex<HashSet<String>>,
     next_number: AtomicU64,
     /// Each connection holds a clone from being accepted until it checks its key in `ClaimBeforeBody`, or ends.
     unchecked: Arc<()>,
@@ -147,6 +158,7 @@ impl Machine {
             program,
             style,
             keys: Mutex::default(),
+            delayed_keys: Mutex::default(),
             next_number,
             unchecked: Arc::default(),
         });
@@ -207,13 +219,20 @@ impl Run<'_> {
             Step::Claim | Step::Check => self.check(step == Step::Claim)?,
             Step::Lock => self.write_entry(None),
             Step::ClaimBeforeBody => self.claim_before_body()?,
+            Step::FallBehind => {
+                let is_first = self.machine.delayed_keys.lock().insert(self.key.clone());
+                if is_first {
+                    thread::sleep(style.work);
+                    return Err(Some(State::Main));
+                }
+            }
             Step::Validate if self.request.body.is_null() => {
                 self.write_entry(Some(0));
                 return Err(None);
             }
             Step::Cancel if has_hung_up(self.stream) => return Err(Some(State::Cancelled)),
             Step::ReadBody | Step::Validate | Step::Cancel => {}
-            Step::Work => thread::sleep(WORK),
+            Step::Work => thread::sleep(style.work),
             Step::Commit => ledger.lock().push(self.key.clone()),
             Step::Store => self.write_entry(Some(self.result)),
             Step::Release => _ = keys.lock().remove(&self.key),
@@ -231,7 +250,7 @@ impl Run<'_> {
                 Busy::RetryAfter => self.send(409, "retry-after: 1\r\n", &json!({ "error": "conflict" })),
                 Busy::Wait if has_hung_up(self.stream) => {}
                 Busy::Wait => {
-                    thread::sleep(WORK / 2);
+                    thread::sleep(style.work / 2);
                     return Err(Some(State::Main));
                 }
             },

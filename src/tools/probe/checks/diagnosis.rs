@@ -3,6 +3,8 @@
 //! For example, a retry may run again because the service ignores keys, or because each of its workers has its own key
 //! store. Many more repeats show which: either all of them run, or only one for each worker.
 
+use std::sync::Arc;
+
 use crate::probe::Check;
 use crate::probe::catalog::{
     COPIES_PER_ROUND, DIAGNOSIS_BURSTS, DIAGNOSIS_RETRIES, STAGGERED_START_PERCENTS, STAGGERED_TRIALS_MAX,
@@ -68,8 +70,8 @@ impl Runner<'_> {
     /// Sends a request, and then two copies in turn while that request is running. If the first copy is refused and the
     /// second runs, the service has a bug: it frees the key when it refuses a copy.
     ///
-    /// In this *staggered* trial, the copies start at 25 % and 55 % of the response time. It is repeated if the
-    /// requests do not overlap as planned.
+    /// In this *staggered* trial, the copies start at 25 % and 55 % of the response time, but the second also waits for
+    /// the response to the first. The trial is repeated if the requests do not overlap as planned.
     pub(super) async fn diagnose_race(&mut self) {
         for _ in 0..STAGGERED_TRIALS_MAX {
             if !judge::needs_staggered_trial(&self.observations)
@@ -78,11 +80,12 @@ impl Runner<'_> {
                 return;
             }
             let request = self.target.template.new_request();
+            let in_turn = SendMode::InTurn(Arc::default());
             // The request and its two copies are identical, so all three get `Role::Copy`.
             let schedule = |percent| ScheduledRequest {
                 role: Role::Copy,
                 request: request.clone(),
-                send_mode: SendMode::AwaitResponse,
+                send_mode: if percent == 0 { SendMode::AwaitResponse } else { in_turn.clone() },
                 delay: self.observations.shortest_response_time * percent / 100,
             };
             self.send_batch(STAGGERED_START_PERCENTS.map(schedule).into()).await;

@@ -37,7 +37,7 @@ impl PreparedRequest {
     pub(super) async fn send(&self, send_mode: SendMode, sent_at: &mut Instant) -> Result<Completion, ClientError> {
         let bytes = serialize(&self.http);
         let held_back_length = match send_mode {
-            SendMode::AwaitResponse | SendMode::HangUpAfterRequest(_) => 0,
+            SendMode::AwaitResponse | SendMode::InTurn(_) | SendMode::HangUpAfterRequest(_) => 0,
             SendMode::Simultaneous { sync_point: SyncPoint::FirstByte, .. } => bytes.len(),
             SendMode::Simultaneous { sync_point: SyncPoint::LastByte, .. } => 1,
             SendMode::HangUpMidBody(_) => self.http.body().len().div_ceil(2),
@@ -47,7 +47,7 @@ impl PreparedRequest {
         let mut stream = connect(&self.client, &send_mode).await?;
         *sent_at = write(&mut stream, first_part).await;
         match send_mode {
-            SendMode::AwaitResponse => {}
+            SendMode::AwaitResponse | SendMode::InTurn(_) => {}
             SendMode::Simultaneous { barrier, barrier_timeout, .. } => {
                 _ = timeout(barrier_timeout, barrier.wait()).await;
                 *sent_at = write(&mut stream, held_back).await;

@@ -6,6 +6,7 @@
 //!
 //! Each `reproduce_*` method runs a new trial. If that trial shows the defect too, it replaces the stored trial.
 
+use std::iter::repeat_n;
 use std::time::{Duration, Instant};
 
 use crate::probe::Check;
@@ -15,7 +16,7 @@ use crate::probe::judge::{self, Defect};
 use crate::probe::runner::Runner;
 use crate::probe::trial::{Role, Trial};
 
-/// Shrinking may take 4 s plus 20 of the service's response times.
+/// The general search for a shorter history may take 4 s plus 20 of the service's response times.
 const SHRINK_TIME: Duration = Duration::from_secs(4);
 const SHRINK_RESPONSE_TIMES: u32 = 20;
 /// How often the steps of a likely cause are run alone. A busy machine can reorder them, and so hide the defect.
@@ -28,22 +29,25 @@ struct Search {
     suspect: Option<usize>,
     /// How long the next trial is expected to take.
     trial_time: Duration,
-    deadline: Instant,
 }
 
 impl Search {
-    fn steps_of_likely_cause(&self, defect: Defect) -> Option<Vec<Step>> {
+    /// Plans that each have only the steps of a likely cause, in the order in which to try them.
+    fn plans_of_likely_causes(&self, defect: Defect, seed: u64) -> Vec<Vec<Step>> {
         match defect {
-            // A duplicate may need only the steps of a single operation.
+            // A duplicate may need only copies, or only the steps of the suspect. The copies come first, because a retry
+            // after a hang-up is a copy too, and the hang-up would get the blame for a gap in the lock.
             Defect::Duplicate => {
-                let suspect = self.suspect?;
-                Some(self.failing_steps.iter().copied().filter(|step| step.operation == suspect).collect())
+                let copies = (0..ISOLATION_TRIES as u64).map(|index| history::plan_of_copies(seed.wrapping_add(index)));
+                let of_suspect = self.suspect.map(|suspect| history::steps_of(&self.failing_steps, suspect));
+                copies.chain(repeat_n(of_suspect, ISOLATION_TRIES).flatten()).collect()
             }
             // A lost write may need only new operations that overlap.
             Defect::LostWrite => {
-                Some((0..OPERATION_COUNT).map(|operation| Step { operation, at: 0, action: Action::Send }).collect())
+                let at_once = (0..OPERATION_COUNT).map(|operation| Step { operation, at: 0, action: Action::Send });
+                vec![at_once.collect(); ISOLATION_TRIES]
             }
-            _ => None,
+            _ => Vec::new(),
         }
     }
 }
@@ -61,8 +65,7 @@ impl Runner<'_> {
         if self.other_check_found(defect) {
             // For example, plain retries work, but the check with concurrent requests has found a duplicate too. A
             // short history then adds less, so it gets half the time.
-            let search = self.start_search(time_limit / 2);
-            self.try_shorter_plans(search, defect).await;
+            self.try_shorter_plans(self.start_search(), defect, time_limit / 2).await;
         } else {
             self.shrink_new_defect(defect, time_limit).await;
         }
@@ -76,29 +79,31 @@ impl Runner<'_> {
             return;
         }
 
-        let mut search = self.start_search(time_limit);
-        if let Some(steps) = search.steps_of_likely_cause(defect)
-            && self.reproduce_alone(&steps, defect).await
-        {
-            search.failing_steps = steps;
+        let mut search = self.start_search();
+        // These tries have no time limit, because the report can name a cause only if no other steps are left.
+        for steps in search.plans_of_likely_causes(defect, self.observations.seed) {
+            if self.has_budget_for_history(&steps) && self.reproduce_with(&steps, defect).await {
+                search.failing_steps = steps;
+                break;
+            }
         }
 
-        self.try_shorter_plans(search, defect).await;
+        self.try_shorter_plans(search, defect, time_limit).await;
     }
 
-    fn start_search(&self, time_limit: Duration) -> Search {
-        let deadline = Instant::now() + time_limit;
+    fn start_search(&self) -> Search {
         let failed_trial = &self.observations.trials_of(Check::History)[0];
         let trial_time = failed_trial.last().ended_at.saturating_sub(failed_trial.first().sent_at);
         let failing_steps = self.planned_history();
         let suspect = self.suspect_operation(failed_trial, &failing_steps);
-        Search { failing_steps, suspect, trial_time, deadline }
+        Search { failing_steps, suspect, trial_time }
     }
 
     /// Tries shorter versions of the failing steps in turn. Whenever a plan fails too, goes on with the shorter
     /// versions of that plan. Stops if another trial as long as the latest would miss the deadline.
-    async fn try_shorter_plans(&mut self, search: Search, defect: Defect) {
-        let Search { failing_steps, suspect, mut trial_time, deadline } = search;
+    async fn try_shorter_plans(&mut self, search: Search, defect: Defect, time_limit: Duration) {
+        let deadline = Instant::now() + time_limit;
+        let Search { failing_steps, suspect, mut trial_time } = search;
         let mut candidates = history::shorter_plans(&failing_steps, suspect).into_iter();
         while let Some(candidate) = candidates.next() {
             let start = Instant::now();
@@ -110,17 +115,6 @@ impl Runner<'_> {
             }
             trial_time = start.elapsed();
         }
-    }
-
-    /// Sends only the steps of a likely cause, and returns whether they show `defect`. There is no deadline, because
-    /// the report can name that cause only if no other steps are left.
-    async fn reproduce_alone(&mut self, steps: &[Step], defect: Defect) -> bool {
-        for _ in 0..ISOLATION_TRIES {
-            if self.has_budget_for_history(steps) && self.reproduce_with(steps, defect).await {
-                return true;
-            }
-        }
-        false
     }
 
     fn other_check_found(&self, defect: Defect) -> bool {

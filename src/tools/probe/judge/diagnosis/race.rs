@@ -31,6 +31,12 @@ pub(super) fn race_cause(race: &Trial, observations: &Observations) -> Cause {
 fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> {
     let [original, first_copy, second_copy] = trial.exchanges.as_slice() else { return None };
     original.success()?;
+    // If the copies overlapped, the service may have handled them in either order. Then the refusal of either one may
+    // have freed the key for the other.
+    if second_copy.sent_at < first_copy.ended_at {
+        return None;
+    }
+
     let has_duplicate = count_handler_runs(trial, observations, |_| true) > 1;
     if !counts_as_refused(first_copy) {
         // The first copy ran before anything was refused, so no refusal was needed for a duplicate.
@@ -38,10 +44,6 @@ fn staggered_cause(trial: &Trial, observations: &Observations) -> Option<Cause> 
         return ran_without_refusal.then_some(Cause::ClaimNotAtomic);
     }
 
-    // The second copy shows what the refusal did only if it was sent afterwards.
-    if second_copy.sent_at < first_copy.ended_at {
-        return None;
-    }
     if counts_as_refused(second_copy) {
         // After the original has ended, a refusal may only mean "already done", which proves nothing.
         if second_copy.ended_at >= original.ended_at {
