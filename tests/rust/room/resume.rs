@@ -17,6 +17,7 @@ use proptest::prelude::RngExt as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
 use rustix::process::Signal;
 use serde_json::{Value, json};
+use tokio::net::TcpSocket;
 
 use super::Phone;
 use super::seats::Browser;
@@ -40,6 +41,8 @@ struct Host {
     session: Session,
     home: PathBuf,
     address: SocketAddr,
+    /// Keeps other tests from being given the port between two starts. It does not listen, so the program can.
+    _reservation: TcpSocket,
 }
 
 impl Host {
@@ -53,10 +56,11 @@ impl Host {
         write_lesson(&home);
         prepare(&home);
 
-        let session = start(&home, 0, OWN_LESSON);
-        let screen = session.screen();
-        let address = screen.split("http://").nth(1).and_then(|rest| rest.split_whitespace().next()).unwrap();
-        Self { address: address.parse().unwrap(), session, home }
+        let reservation = TcpSocket::new_v4().unwrap();
+        reservation.set_reuseaddr(true).unwrap();
+        reservation.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+        let address = reservation.local_addr().unwrap();
+        Self { session: start(&home, address.port(), OWN_LESSON), home, address, _reservation: reservation }
     }
 
     fn end_by(&self, signal: Signal) {

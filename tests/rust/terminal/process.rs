@@ -40,7 +40,9 @@ pub(crate) fn find_program(shell: i32) -> i32 {
         .expect("the program to run")
 }
 
+/// Whether the process has ended, and so has released its ports and file locks. An orphan may remain as a zombie.
 pub(crate) fn is_gone(process: i32) -> bool {
-    // An orphan may remain as a zombie.
-    stat(process).is_none_or(|stat| stat[0] == "Z")
+    const THREAD_COUNT: usize = 17;
+    // The state is that of the main thread alone. The other threads may end later, and keep the files open until then.
+    stat(process).is_none_or(|stat| stat[0] == "Z" && stat[THREAD_COUNT] == "1")
 }

@@ -137,7 +137,8 @@ impl Session {
         let mut session = self.spawn();
         let shell = session.child.as_ref().and_then(|shell| shell.process_id()).expect("a process");
         // Wait for the complete frame, because tests compare later screens with it.
-        wait_for("the program's first frame", || session.count(FRAME_END) > 0);
+        wait_for("the program's first frame", || session.count(FRAME_END) > 0 || session.status().is_some());
+        assert!(session.count(FRAME_END) > 0, "the program ended before its first frame:\n{}", session.screen());
         session.program = find_program(i32::try_from(shell).expect("a process id"));
         assert!(session.lock().terminal.screen().hide_cursor());
         assert!(session.lock().terminal.screen().bracketed_paste());
