@@ -107,6 +107,10 @@ fn every_mutant_fails_the_right_check() {
         if defect == "stuck-key" && matches!(style.busy, Busy::Wait) {
             style.busy = Busy::RetryAfter;
         }
+        // A race must be hit while its window is open.
+        if ids.contains("concurrent") {
+            style.work = Style::SLOW.work;
+        }
         let skip = skip_slow(ids);
         let options: Vec<&str> = COUNT.iter().copied().chain((!is_thorough()).then_some(skip.as_str())).collect();
         let run = probe(mutation, style, &options);

@@ -5,7 +5,7 @@ use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, Weak, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -186,6 +186,27 @@ pub(crate) struct Row {
     item: Value,
 }
 
+/// A connection's place in the queue for the key store. Dropping it lets the next connection in. Without the queue, the
+/// thread of a retry could overtake that of the request which the probe has just abandoned.
+struct QueuePlace {
+    /// Each channel carries nothing, and closes when its sender is dropped.
+    previous: mpsc::Receiver<()>,
+    _next: mpsc::Sender<()>,
+}
+
+impl QueuePlace {
+    fn wait(&self) {
+        _ = self.previous.recv();
+    }
+}
+
+impl Drop for QueuePlace {
+    /// A connection that needs no key, such as a count, must not let a later one past an earlier one.
+    fn drop(&mut self) {
+        self.wait();
+    }
+}
+
 #[derive(Default)]
 pub(crate) struct Service {
     pub(crate) url: String,
@@ -217,8 +238,11 @@ impl Service {
         for listener in [listener, second] {
             let weak = Arc::downgrade(&service);
             thread::spawn(move || {
+                let (_, mut end_of_queue) = mpsc::channel();
                 while let (Ok((stream, _)), Some(service)) = (listener.accept(), Weak::upgrade(&weak)) {
-                    thread::spawn(move || service.serve(stream));
+                    let (next, new_end) = mpsc::channel();
+                    let place = QueuePlace { previous: std::mem::replace(&mut end_of_queue, new_end), _next: next };
+                    thread::spawn(move || service.serve(stream, place));
                 }
             });
         }
@@ -229,7 +253,7 @@ impl Service {
         self.quirks.contains(&quirk)
     }
 
-    fn serve(self: Arc<Self>, mut stream: TcpStream) {
+    fn serve(self: Arc<Self>, mut stream: TcpStream, place: QueuePlace) {
         *self.connections.lock() += 1;
         let Some(mut request) = Request::read_head(&stream) else { return };
         if !request.read_body(&stream) {
@@ -239,7 +263,7 @@ impl Service {
             request.body = json!({ "item": "half" });
         }
         if self.has(Quirk::McpSessions) || self.has(Quirk::McpStateless) {
-            return self.serve_mcp(request, stream);
+            return self.serve_mcp(request, stream, place);
         }
         let mut response =
             if self.has(Quirk::VendorType) && request.header("content-type") != "application/vnd.shop+json" {
@@ -247,7 +271,7 @@ impl Service {
             } else if request.method == "GET" || request.path == "/count" {
                 self.count(&request)
             } else {
-                self.post(&request, &stream)
+                self.post(&request, &stream, place)
             };
         if self.has(Quirk::OrderNumbers) && response.status == 201 {
             let number = format!("A-{}", response.body["id"]);
@@ -284,7 +308,7 @@ impl Service {
     }
 
     /// Presents `post` as the tool `order`, and answers in an event stream.
-    fn serve_mcp(self: &Arc<Self>, mut request: Request, mut stream: TcpStream) {
+    fn serve_mcp(self: &Arc<Self>, mut request: Request, mut stream: TcpStream, place: QueuePlace) {
         let message = request.body.take();
         request.body = message["params"]["arguments"].clone();
         let has_sessions = self.has(Quirk::McpSessions);
@@ -300,7 +324,7 @@ impl Service {
             (_, Some("count")) => ("result", json!({ "structuredContent": { "result": self.rows.lock().len() } })),
             (_, Some("order")) if lacks_header => ("error", json!({ "code": -32_020 })),
             (_, Some("order")) => {
-                let Response { status, body, .. } = self.post(&request, &stream);
+                let Response { status, body, .. } = self.post(&request, &stream, place);
                 let text =
                     body["error"].as_str().map_or_else(|| format!("created order {}", body["id"]), str::to_owned);
                 ("result", json!({ "content": [{ "type": "text", "text": text }], "isError": status >= 400 }))
@@ -341,7 +365,7 @@ impl Service {
     }
 
     /// The idempotency layer.
-    fn post(self: &Arc<Self>, request: &Request, stream: &TcpStream) -> Response {
+    fn post(self: &Arc<Self>, request: &Request, stream: &TcpStream, place: QueuePlace) -> Response {
         let turn = {
             let mut received = self.writes_received.lock();
             *received += 1;
@@ -396,7 +420,7 @@ impl Service {
         let body = if self.has(Quirk::RawFingerprint) { bytes.into() } else { body };
         let fingerprint = body + if self.has(Quirk::FingerprintsTracing) { request.header("traceparent") } else { "" };
         let entry = Entry { fingerprint, created: Instant::now(), response: None };
-        if let Some(response) = self.claim(&slot, &entry, request) {
+        if let Some(response) = self.claim(&slot, &entry, request, place) {
             return response;
         }
         let response = self.handle(request);
@@ -427,9 +451,12 @@ impl Service {
     }
 
     /// Takes the key, or returns the response for a key that is already taken.
-    fn claim(self: &Arc<Self>, slot: &str, entry: &Entry, request: &Request) -> Option<Response> {
+    fn claim(self: &Arc<Self>, slot: &str, entry: &Entry, request: &Request, place: QueuePlace) -> Option<Response> {
+        place.wait();
+        let mut place = Some(place);
         loop {
             let mut keys = self.keys.lock();
+            drop(place.take());
             keys.retain(|_, known| {
                 !self.has(Quirk::ShortRetention) || known.created.elapsed() < Duration::from_secs(4)
             });
