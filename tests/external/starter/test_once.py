@@ -14,7 +14,7 @@ import pytest
 import releases
 from stub import stub
 
-UPGRADING = Path(__file__).parents[3] / "docs/reference/upgrading.md"
+UPGRADING = Path(__file__).parents[3] / "docs/reference/upgrading-0.1.md"
 TESTS = {"python": "solution/test_once", "typescript": "solution/once.test"}
 # The state of each operation in the files that earlier releases wrote.
 STATES = {
