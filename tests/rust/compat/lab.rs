@@ -117,6 +117,5 @@ fn the_probe_report_keeps_its_fields() {
             trial["requests"].as_array_mut().unwrap().truncate(1);
         }
     }
-    // Without `--other-data`, `missing-key` cannot pass. Upgrading has the step.
-    assert_eq!(differences("", released, &current), [r#".checks[6].status: was "pass", is "skipped""#]);
+    assert_eq!(differences("", released, &current), [""; 0]);
 }
