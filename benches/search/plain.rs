@@ -104,8 +104,7 @@ impl World<'_> {
                     if let Some(key) = &key {
                         self.stored.insert(key.clone(), self.ledger.len());
                     }
-                    let customer =
-                        self.scenario.task.args.customer().map_or_else(String::new, |customer| customer.to_string());
+                    let customer = self.scenario.task.args.customer().map_or_default(|customer| customer.to_string());
                     self.ledger.push(Charge { _id: id, _customer: customer, _key: key });
                 }
                 if self.scenario.fault.of_call(call).1 == MessageDelivery::Delivered {
@@ -156,7 +155,7 @@ impl World<'_> {
 pub(super) fn agrees() {
     for scenario in Scenario::presets() {
         let tally = simulate(&scenario).expect("few events").tally();
-        let report = tally.report().map_or_else(String::new, |(_, report)| Report::to_string(&report));
+        let report = tally.report().map_or_default(|(_, report)| Report::to_string(&report));
         assert_eq!(run(&scenario), (tally.charges as usize, report), "{:?}", scenario.fault.name);
     }
 }

@@ -364,7 +364,7 @@ fn bounds_to_search(spec: &RunSpec, args: &ExploreArgs) -> Result<Bounds, String
     // Refuse the search, and suggest the highest `--faults` that is small enough.
     let affordable_faults =
         (0..bounds.faults).rfind(|faults| spec.is_affordable(&Bounds { faults: *faults, ..bounds.clone() }));
-    let option = affordable_faults.map_or_else(String::new, |faults| format!("--faults {faults}, "));
+    let option = affordable_faults.map_or_default(|faults| format!("--faults {faults}, "));
     Err(format!(
         "this search may need more than {} plans. Narrow it with {option}--delays 90s, or fewer --calls, --outcomes, \
          --pauses or attempts. Pass --force to run it anyway",

@@ -87,7 +87,7 @@ fn span_json(index: usize, span: &Span, ids: &Ids) -> Value {
     json!({
         "traceId": ids.trace(),
         "spanId": ids.span(index),
-        "parentSpanId": span.parent.map_or_else(String::new, |parent| ids.span(parent)),
+        "parentSpanId": span.parent.map_or_default(|parent| ids.span(parent)),
         "name": name,
         "kind": kind,
         "startTimeUnixNano": nanos(span.from.as_ms()),

@@ -9,7 +9,7 @@ use retryscope_core::model::{Text, text};
 /// Creates a file with this text under the first free name. For the path `run.json` and the numbers `1..=3`, it tries
 /// `run.json`, `run-2.json` and `run-3.json`.
 pub fn numbered(path: &Path, numbers: impl IntoIterator<Item = u32>, text: &str) -> io::Result<(PathBuf, File)> {
-    let extension = path.extension().map_or_else(String::new, |extension| format!(".{}", extension.to_string_lossy()));
+    let extension = path.extension().map_or_default(|extension| format!(".{}", extension.to_string_lossy()));
     let stem = path.file_stem().unwrap_or_default().to_string_lossy();
     for number in numbers {
         let candidate =

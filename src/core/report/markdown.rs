@@ -18,7 +18,7 @@ pub fn summary(runs: &[Trace], key_reuse: &KeyReuse) -> String {
 }
 
 fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Result {
-    let effects_heading = runs.first().map_or_else(String::new, |run| capital(&run.scenario().task.effect().plural));
+    let effects_heading = runs.first().map_or_default(|run| capital(&run.scenario().task.effect().plural));
     writeln!(out, "| Fault | Strategy | {} | Verdict | Agent said |", cell(&effects_heading))?;
     writeln!(out, "|---|---|--:|---|---|")?;
     for run in runs {

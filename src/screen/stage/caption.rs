@@ -123,7 +123,7 @@ fn describe_unseen_effect(scene: &Scene<'_>) -> Option<String> {
     let effect = task.effect();
     let arguments = DisplayedArgument::texts(effect, &task.args);
     // The amount, if there is one, is listed last.
-    let of_value = arguments.last().map_or_else(String::new, |last| format!(" of {last}"));
+    let of_value = arguments.last().map_or_default(|last| format!(" of {last}"));
     Some(format!(
         "The ledger already holds {}{of_value}, which {} cannot see.",
         effect.noun_with_article(),

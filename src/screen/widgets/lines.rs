@@ -28,7 +28,7 @@ pub(crate) fn first_fitting<T: AsRef<str>>(texts: impl IntoIterator<Item = T>, c
 /// The first of `texts` that fits in `columns`, or else the last one, truncated.
 pub(crate) fn best_fit(appearance: Appearance, texts: &[impl AsRef<str>], columns: usize) -> String {
     let best = first_fitting(texts, columns).or(texts.last());
-    best.map_or_else(String::new, |text| truncate(appearance, text.as_ref(), columns))
+    best.map_or_default(|text| truncate(appearance, text.as_ref(), columns))
 }
 
 /// Truncates text with an ellipsis. The cut moves back to a space or a hyphen if that keeps most of the text. For

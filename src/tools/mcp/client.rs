@@ -124,7 +124,7 @@ impl Session {
     }
 
     fn build_request(&self, method: &'static str, id: Option<Value>, params: &str) -> Request {
-        let id_member = id.as_ref().map_or_else(String::new, |id| format!(r#""id":{id},"#));
+        let id_member = id.as_ref().map_or_default(|id| format!(r#""id":{id},"#));
         let text = format!(r#"{{"jsonrpc":"2.0",{id_member}"method":"{method}","params":{params}}}"#);
 
         let mut headers = HeaderMap::new();

@@ -75,7 +75,7 @@ fn keyed_by(key: Option<&str>, shop: SocketAddr, pattern: &str, count: Option<Co
 }
 
 fn order(lab: &Lab, key: Option<&str>) -> std::io::Result<Answer> {
-    let key = key.map_or_else(String::new, |key| format!("idempotency-key: {key}\r\n"));
+    let key = key.map_or_default(|key| format!("idempotency-key: {key}\r\n"));
     exchange(lab, &request("POST", "/orders", &key, ORDER))
 }
 

@@ -27,7 +27,7 @@ mod vendors;
 pub(crate) const ACME: &str = r#"{"customer":"acme","amountCents":4900}"#;
 
 pub(crate) fn pay(lab: &Lab, key: Option<&str>, body: &str) -> Answer {
-    let key = key.map_or_else(String::new, |key| format!("idempotency-key: {key}\r\n"));
+    let key = key.map_or_default(|key| format!("idempotency-key: {key}\r\n"));
     exchange(lab, &request("POST", "/charges", &key, body)).unwrap()
 }
 

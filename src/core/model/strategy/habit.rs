@@ -219,7 +219,7 @@ impl Habit<'_> {
             }
             Self::Crashes { at, resume_after, key, progress } => {
                 let word = |survival| if survival == Survival::Kept { "kept" } else { "lost" };
-                let key = key.map_or_else(String::new, |key| format!("its key {} and ", word(key)));
+                let key = key.map_or_default(|key| format!("its key {} and ", word(key)));
                 format!(
                     "The agent crashes {} into the run and resumes {} later with {key}its progress {}.",
                     at.human(),

@@ -124,7 +124,7 @@ impl Interner {
 
     /// Returns the look-alike id of these arguments, and notes which customer that id belongs to.
     pub(super) fn intern_look_alike(&mut self, args: &Args) -> u32 {
-        let customer = args.customer().map_or_else(String::new, |customer| customer.to_string());
+        let customer = args.customer().map_or_default(|customer| customer.to_string());
         let customer = intern(&mut self.customers, customer);
         let fields = self.canonical_lookup_fields(args);
         let look_alike = intern(&mut self.look_alikes, fields);

@@ -66,7 +66,7 @@ fn line(id: ServiceLineId, text: &str) -> Statement<ServiceLineId> {
 
 /// An optional argument, such as `, ttl=24h`.
 fn duration_argument(name: &str, limit: Option<SimDuration>) -> String {
-    limit.map_or_else(String::new, |limit| format!(", {name}={}", limit.human().replace(' ', "")))
+    limit.map_or_default(|limit| format!(", {name}={}", limit.human().replace(' ', "")))
 }
 
 /// The lines that recognise a repeat.

@@ -118,9 +118,9 @@ pub(super) fn describe_activity(scene: &Scene<'_>) -> String {
             None => String::new(),
         },
         Activity::Down { until } => format!("{name} has crashed and restarts at {until}."),
-        Activity::Nothing if scene.is_real_client() => trace
-            .event_before(snapshot.at)
-            .map_or_else(String::new, |previous_at| headline_in(trace, previous_at, scene)),
+        Activity::Nothing if scene.is_real_client() => {
+            trace.event_before(snapshot.at).map_or_default(|previous_at| headline_in(trace, previous_at, scene))
+        }
         Activity::Nothing => String::new(),
     }
 }

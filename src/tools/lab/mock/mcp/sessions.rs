@@ -193,7 +193,7 @@ impl ResponseStream {
 
     fn push(&self, fields: &str) {
         let mut state = self.state.lock();
-        let id = self.number.map_or_else(String::new, |number| format!("id: {number}-{}\n", state.history.len()));
+        let id = self.number.map_or_default(|number| format!("id: {number}-{}\n", state.history.len()));
         let event = Bytes::from(format!("{id}{fields}\n\n"));
         state.history.push(event.clone());
         if let Some(client) = &state.client {
