@@ -15,12 +15,12 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       # A newer Clippy has new lints, so the version is pinned.
       - run: echo "RUSTUP_TOOLCHAIN=$(cat .ci/rust-version)" >>"$GITHUB_ENV"
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: |
             ~/.cargo/registry

@@ -19,18 +19,18 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
-          python-version: "3.12"
+          python-version: "3.15"
       # GitHub's runners come with Rust and a C compiler.
       - name: Build the wheel
         run: python assets/wheel/build.py --out target/workshop
       - name: Install and check it, and export the lesson
         run: python assets/wheel/check.py target/workshop --lesson target/workshop/lesson.html
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: workshop-${{ runner.os }}-${{ runner.arch }}
           path: target/workshop

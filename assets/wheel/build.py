@@ -10,7 +10,7 @@ import venv
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-MATURIN = "maturin==1.17.0"
+MATURIN = "maturin==1.17.3"
 
 
 def main() -> int:

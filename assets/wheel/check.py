@@ -30,7 +30,13 @@ def command(program: str, *arguments: str) -> list[str]:
 def run(*arguments: str, cwd: Path, status: int = 0) -> str:
     """Run a command, require its exit status, and return its standard output."""
     result = subprocess.run(
-        command(*arguments), cwd=cwd, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", timeout=TIMEOUT_S
+        command(*arguments),
+        cwd=cwd,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        encoding="utf-8",
+        timeout=TIMEOUT_S,
+        check=False,
     )
     problem = f"{' '.join(arguments)} exited with {result.returncode} instead of {status}"
     require(result.returncode == status, f"{problem}:\n{result.stdout}{result.stderr}")

@@ -6,7 +6,7 @@ import queue
 import subprocess
 import sys
 import threading
-from typing import IO, Any, Optional
+from typing import IO, Any
 
 FIRST_ATTEMPT_SECONDS = 2
 TIMEOUT_SECONDS = 60
@@ -19,7 +19,7 @@ class Client:
         self.to_server = to_server
         self.last_id = 0
         # None marks the end of the server's output.
-        self.lines: queue.Queue[Optional[str]] = queue.Queue()
+        self.lines: queue.Queue[str | None] = queue.Queue()
         self.reader = threading.Thread(target=self.read, args=[from_server], daemon=True)
         self.reader.start()
 

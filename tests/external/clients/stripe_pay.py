@@ -11,7 +11,7 @@ import sys
 
 # The SDK imports every HTTP library it finds. Hiding httpx shortens each start.
 sys.modules["httpx"] = None
-import stripe  # noqa: E402
+import stripe
 
 mode = sys.argv[1]
 retries = {"default": {}, "sdk": {"max_network_retries": 2}}.get(mode, {"max_network_retries": 0})

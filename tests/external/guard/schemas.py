@@ -44,7 +44,7 @@ async def python_throws(tools: dict[str, Tool]) -> set[str]:
     arguments = ["guard", "--journal", str(SCRATCH / "journal.db"), "--", *server("guarded")]
     guard = StdioServerParameters(command=PROGRAM, args=arguments, env=dict(os.environ))
     throws = set()
-    with open(SCRATCH / "guard.log", "w") as log:
+    with open(SCRATCH / "guard.log", "w") as log:  # noqa: ASYNC230 - nothing else runs yet
         async with stdio_client(guard, errlog=log) as streams, ClientSession(*streams) as session:
             await session.initialize()
             for name, tool in tools.items():
@@ -65,7 +65,7 @@ async def call_and_repeat(session: ClientSession, name: str, number: int) -> boo
         if effects.stat().st_size == size_before:
             # The guard has warned about the unknown outcome of this tool's previous call.
             await session.call_tool(name, {"number": number})
-    except Exception:
+    except Exception:  # noqa: BLE001 - any exception of the SDK counts
         has_thrown = True
     if effects.stat().st_size == size_before:
         sys.exit(f"Call {number} of {name} did not reach the server.")

@@ -33,7 +33,9 @@ def langchain():
     from langchain.agents.middleware import wrap_tool_call
     from langchain.messages import AIMessage, ToolMessage
     from langchain.tools import tool
-    from langchain_core.language_models.fake_chat_models import FakeMessagesListChatModel
+    from langchain_core.language_models.fake_chat_models import (
+        FakeMessagesListChatModel,
+    )
 
     class Model(FakeMessagesListChatModel):
         def bind_tools(self, *_, **__):

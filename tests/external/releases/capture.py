@@ -60,7 +60,13 @@ ROUTES = [
 def run(*args: str) -> subprocess.CompletedProcess[str]:
     environment = os.environ | {"COLUMNS": "400"}
     return subprocess.run(
-        [PROGRAM, *args], cwd=FOLDER, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True
+        [PROGRAM, *args],
+        cwd=FOLDER,
+        env=environment,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        check=False,
     )
 
 
@@ -105,8 +111,8 @@ def options(command: list[str]) -> list[str]:
             values = [f"={value}" for value in possible_values(line)] or [""]
             lines += [" ".join([*command, option[1] + value]) for value in values if option[1] != "--help"]
     # The top-level page lists its commands under several headings.
-    sections = re.findall(r"^(?!Examples)\w[^\n]*:\n((?:  [a-z][^\n]*\n)+)", page, re.M)
-    for name in re.findall(r"^  ([a-z]+)  ", "".join(sections), re.M):
+    sections = re.findall(r"^(?!Examples)\w[^\n]*:\n((?:  [a-z][^\n]*\n)+)", page, re.MULTILINE)
+    for name in re.findall(r"^  ([a-z]+)  ", "".join(sections), re.MULTILINE):
         lines += options([*command, name]) if name != "help" else []
     return lines
 

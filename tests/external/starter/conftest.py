@@ -36,7 +36,9 @@ class Exercise:
 
     def execute(self, command, **variables):
         environment = ENVIRONMENT | variables
-        return subprocess.run(command, cwd=self.folder, env=environment, capture_output=True, text=True, timeout=180)
+        return subprocess.run(
+            command, cwd=self.folder, env=environment, capture_output=True, text=True, timeout=180, check=False
+        )
 
     def run(self, stem, *arguments, **variables):
         return self.execute([self.runner, self.file(stem), *arguments], **variables)
@@ -49,7 +51,9 @@ class Exercise:
         command = [sys.executable if word == "python3" else word for word in command]
         # The guides and the recipes keep their database in the home folder.
         environment = os.environ | {"no_proxy": "127.0.0.1", "HOME": str(self.folder)} | variables
-        return subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True, timeout=300)
+        return subprocess.run(
+            command, cwd=directory, env=environment, capture_output=True, text=True, timeout=300, check=False
+        )
 
     def use_release(self, release):
         """Replaces `once` with the file of an earlier release."""

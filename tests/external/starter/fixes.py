@@ -423,6 +423,6 @@ FIXES = {
 def apply(exercise, part, name):
     function, fixes = FIXES[exercise.language, part]
     path = exercise.file(part)
-    text, count = re.subn(function, lambda _: f"{fixes[name]}\n", path.read_text(), flags=re.S | re.M)
+    text, count = re.subn(function, lambda _: f"{fixes[name]}\n", path.read_text(), flags=re.DOTALL | re.MULTILINE)
     assert count == 1
     path.write_text(text)

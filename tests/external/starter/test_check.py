@@ -71,9 +71,9 @@ def test_the_starter_fails_as_the_readme_shows(exercise):
     before = exercise.contents()
     result = exercise.run("check")
     assert (result.returncode, result.stderr) == (1, "")
-    shown = re.search(r"```text\n(FAIL .*?)```", (exercise.folder / "README.md").read_text(), re.S)[1]
-    assert re.search(".*".join(map(re.escape, shown.split("…\n"))), result.stdout, re.S), result.stdout
-    passed = re.findall(r"^pass  (\S+)", result.stdout, re.M)
+    shown = re.search(r"```text\n(FAIL .*?)```", (exercise.folder / "README.md").read_text(), re.DOTALL)[1]
+    assert re.search(".*".join(map(re.escape, shown.split("…\n"))), result.stdout, re.DOTALL), result.stdout
+    passed = re.findall(r"^pass  (\S+)", result.stdout, re.MULTILINE)
     assert (passed, result.stdout.count("Hint:")) == (["service-replay", "service-restart"], 1)
     assert exercise.contents() == before
 
@@ -81,9 +81,9 @@ def test_the_starter_fails_as_the_readme_shows(exercise):
 @pytest.mark.parametrize("exercise", ["python"], indirect=True)
 def test_the_agent_fails_as_the_guide_shows(exercise):
     guide = (Path(__file__).parents[3] / "docs/guides/fix-an-agent.md").read_text()
-    command, shown = re.search(r"^\$ (python3 check.*?)\n(.*?)```", guide, re.S | re.M).groups()
+    command, shown = re.search(r"^\$ (python3 check.*?)\n(.*?)```", guide, re.DOTALL | re.MULTILINE).groups()
     result = exercise.execute(command.split())
-    assert re.search(".*".join(map(re.escape, shown.split("…\n"))), result.stdout, re.S), result.stdout
+    assert re.search(".*".join(map(re.escape, shown.split("…\n"))), result.stdout, re.DOTALL), result.stdout
 
 
 def test_the_solution_passes(exercise):
@@ -92,7 +92,7 @@ def test_the_solution_passes(exercise):
     result = exercise.run("check", "solution")
     assert (result.returncode, result.stderr) == (0, ""), result.stdout
     assert "14 of 14 requirements pass" in result.stdout
-    assert re.search("Not tested.*Key expiry", result.stdout, re.S)
+    assert re.search("Not tested.*Key expiry", result.stdout, re.DOTALL)
 
 
 def test_the_answer_passes(exercise):
@@ -111,7 +111,7 @@ def test_the_answer_passes_if_every_response_is_slower_than_its_timeout(exercise
 
 
 def test_the_answer_is_the_starter_with_a_short_run(exercise):
-    function = re.compile(fixes.FIXES[exercise.language, "agent"][0], re.S | re.M)
+    function = re.compile(fixes.FIXES[exercise.language, "agent"][0], re.DOTALL | re.MULTILINE)
     starter, answer = (exercise.file(stem).read_text() for stem in ("agent", "answer/agent"))
     assert len(function.search(answer)[0].strip().splitlines()) <= 20
     # The first comment and the imports end where the constants begin.
@@ -125,7 +125,7 @@ def test_a_right_fix_passes(exercise, part, name):
     result = exercise.run("check", "--only", part)
     assert result.returncode == 0, result.stdout + result.stderr
     next_steps = {"agent": "answer/agent.*Part 2.*--only service", "service": "solution/service"}
-    assert re.search(next_steps.get(part, r"pass\.$"), result.stdout, re.S), result.stdout
+    assert re.search(next_steps.get(part, r"pass\.$"), result.stdout, re.DOTALL), result.stdout
 
 
 @pytest.mark.parametrize(("name", "requirement", "explanation"), WRONG)

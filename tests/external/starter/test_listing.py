@@ -141,7 +141,7 @@ def test_the_index_in_the_readme_is_the_one_that_postgresql_reads(table):
     assert (table.listed(), table.condition()) == ({"open"}, None)
 
     readme = (table.exercise.folder / "solution/README.md").read_text()
-    table.query(re.search(r"```sql\n(CREATE INDEX CONCURRENTLY .*?)```", readme, re.S)[1])
+    table.query(re.search(r"```sql\n(CREATE INDEX CONCURRENTLY .*?)```", readme, re.DOTALL)[1])
     assert table.condition() == created_by_once
 
     for setting in ("session_preload_libraries = auto_explain", "auto_explain.log_min_duration = 0"):

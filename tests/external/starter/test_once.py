@@ -119,7 +119,7 @@ def test_a_database_of_an_earlier_release_opens(exercise, start_worker, request,
 def test_the_query_in_upgrading_finds_each_operation_that_a_person_resolved(
     exercise, start_worker, request, tmp_path, release, store
 ):
-    sqlite_query, postgresql_query = re.findall(r"```sql\n(.*?)```", UPGRADING.read_text(), re.S)
+    sqlite_query, postgresql_query = re.findall(r"```sql\n(.*?)```", UPGRADING.read_text(), re.DOTALL)
     fixture = releases.fixture(exercise.language, release, store)
     if store == "sqlite":
         database = shutil.copy(fixture, tmp_path)
@@ -211,7 +211,7 @@ def test_the_log_goes_to_standard_error_and_has_no_data(exercise):
     result = exercise.run("solution/buggy", NODE_DEBUG="once")
     assert (result.returncode, result.stdout, "secret" in result.stderr) == (0, "", False), result.stderr
     attempt = r"operation charge:1, key \S+, attempt 1: "
-    assert re.search(attempt + r"no response: (Key|Range)Error\n.*buggy_?[sS]end", result.stderr, re.S), result.stderr
+    assert re.search(attempt + r"no response: (Key|Range)Error\n.*buggy_?[sS]end", result.stderr, re.DOTALL), result.stderr
     assert re.search(attempt + "status 201", result.stderr), result.stderr
 
 
@@ -296,13 +296,13 @@ def test_importing_has_no_effect(exercise):
 
 
 def test_the_readme_lists_every_state_with_its_outcome(exercise):
-    code = re.findall(r'^ +"?(\w+)"?: "(\w+)", +(?:#|//) ', exercise.file("solution/once").read_text(), re.M)
-    readme = re.findall(r"^\| `(\w+)` \| `(\w+)` \|", (exercise.folder / "solution/README.md").read_text(), re.M)
+    code = re.findall(r'^ +"?(\w+)"?: "(\w+)", +(?:#|//) ', exercise.file("solution/once").read_text(), re.MULTILINE)
+    readme = re.findall(r"^\| `(\w+)` \| `(\w+)` \|", (exercise.folder / "solution/README.md").read_text(), re.MULTILINE)
     assert (readme, len(code)) == ([("state", "outcome"), *code], 5)
 
 
 def test_the_table_of_rules_matches_the_code(exercise):
     text = exercise.file("solution/once").read_text()
-    rows = re.findall(r"^(?:#|//) ([SCFR]\d)  \|", text, re.M)
+    rows = re.findall(r"^(?:#|//) ([SCFR]\d)  \|", text, re.MULTILINE)
     branches = re.findall(r"[ ;](?:#|//) ([SCFR]\d)\b", text)
     assert (list(dict.fromkeys(branches)), len(rows)) == (rows, 26)

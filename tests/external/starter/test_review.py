@@ -106,12 +106,12 @@ class Person:
     has_open_ticket: bool = False
 
     def __post_init__(self):
-        text = re.search(r"One person takes these steps\..*?\n\n```", self.manual, re.S)[0]
+        text = re.search(r"One person takes these steps\..*?\n\n```", self.manual, re.DOTALL)[0]
         self.text = " ".join(text.split())
-        self.steps = re.findall(r"^\d\. \*\*(.+?)\*\*", text, re.M)
+        self.steps = re.findall(r"^\d\. \*\*(.+?)\*\*", text, re.MULTILINE)
         # TypeScript's manual has its own spelling of the options.
         text = text.replace("keyLifetimeMs: 0", "key_lifetime_seconds=0").replace("attempts: 1", "attempts=1")
-        self.steps_by_hand = re.findall(r"^- (.*)", text.replace("\n  ", " "), re.M)
+        self.steps_by_hand = re.findall(r"^- (.*)", text.replace("\n  ", " "), re.MULTILINE)
         self.id, self.case = self.service.invoice, self.service.case
         self.cards = list(self.case.cards)
 
@@ -150,7 +150,7 @@ class Person:
     def list(self):
         self.listed = self.process.get(self.id)
         # Each language's manual spells this field in its own way.
-        assert not self.listed[re.search("`(in_?flight)`", self.text, re.I)[1]]
+        assert not self.listed[re.search("`(in_?flight)`", self.text, re.IGNORECASE)[1]]
         yield
 
     def wait(self):

@@ -21,7 +21,7 @@ ACTIONS = {"sends": "send", "waits": "wait", "answers": "replay", "blocks": "esc
 def load(source):
     module = sys.modules["simulated_once"] = types.ModuleType("simulated_once")
     module.__file__ = "once.py"
-    exec(compile(source, "once.py", "exec"), module.__dict__)
+    exec(compile(source, "once.py", "exec"), module.__dict__)  # noqa: S102 - this is the code under test
     return module
 
 
@@ -79,7 +79,7 @@ def runs(tmp_path_factory):
         for name, content in files.items():
             (folder / name).write_text(json.dumps(content))
         command = ["retryscope", "check", "--format", "json", *files]
-        checked = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=120)
+        checked = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=120, check=False)
         assert checked.returncode in (0, 1), checked.stderr
         for content, line in zip(files.values(), checked.stdout.splitlines(), strict=True):
             result = json.loads(line)

@@ -33,12 +33,12 @@ PRINT_OUTCOME = {"python": "print(operation.outcome)", "typescript": "console.lo
 
 
 def snippets(path):
-    return re.findall(r"^```(?:python|ts)\n(.*?)^```", path.read_text(), re.M | re.S)
+    return re.findall(r"^```(?:python|ts)\n(.*?)^```", path.read_text(), re.MULTILINE | re.DOTALL)
 
 
 def set_up(call):
     """The part of a snippet before it calls `once`."""
-    return call[: re.search(r"^(const )?operation =", call, re.M).start()]
+    return call[: re.search(r"^(const )?operation =", call, re.MULTILINE).start()]
 
 
 def install_as_package(exercise):
@@ -144,7 +144,7 @@ def test_a_review_finds_the_guides_charge_at_a_service_that_stores_no_header(exe
 
 def test_the_header_of_once(exercise):
     call = snippets(exercise.folder / "solution/README.md")[0]
-    header = re.findall(r"^(?://)?( {3,}.*\n)", exercise.file("solution/once").read_text().split("\nimport ")[0], re.M)
+    header = re.findall(r"^(?://)?( {3,}.*\n)", exercise.file("solution/once").read_text().split("\nimport ")[0], re.MULTILINE)
     call = set_up(call) + textwrap.dedent("".join(header))
     with stub(500) as (url, requests):
         assert run(exercise, url, call, PRINT_OUTCOME[exercise.language]) == "unknown"

@@ -26,7 +26,7 @@ def service(exercise, stem):
 
 def test_the_readme_commands_fail_for_the_starter(exercise):
     readme = (exercise.folder / "README.md").read_text()
-    lab, probe = re.findall(r"```sh\n(retryscope .*?)\n```", readme, re.S)
+    lab, probe = re.findall(r"```sh\n(retryscope .*?)\n```", readme, re.DOTALL)
     result = exercise.execute(["sh", "-c", lab.replace("--format text", "--format json")])
     outcome = json.loads(result.stdout.splitlines()[-1])["result"]
     assert (result.returncode, outcome["charges"], outcome["keys"], outcome["report"]) == (1, 2, 2, "completed")

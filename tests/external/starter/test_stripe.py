@@ -128,7 +128,7 @@ def test_the_readme_tells_a_database_outage_from_a_running_payment(exercise, sta
         results = [worker.once("a", url, running=True), worker.once("b", url)]
     signs = [(each["outcome"], each["response"]["status"] == 200, bool(each["response"].get("running"))) for each in results]
     assert signs == [("unknown", False, True), ("unknown", True, False)]
-    rows = re.findall(r"^\| `unknown`, and (.*?) \|", (exercise.folder / "recipes/README.md").read_text(), re.M)
+    rows = re.findall(r"^\| `unknown`, and (.*?) \|", (exercise.folder / "recipes/README.md").read_text(), re.MULTILINE)
     assert [re.search(r"`response\.(\w+)`", row)[1] for row in rows] == ["status", "running"]
 
 

@@ -13,7 +13,7 @@ RETRIES_OFF = {"python": "retry=None, ", "typescript": "retry: { enabled: false 
 
 def readme_command(exercise, tool):
     readme = (exercise.folder / "recipes/README.md").read_text()
-    return shlex.split(re.search(f"^retryscope lab .* {tool}$", readme, re.M)[0])
+    return shlex.split(re.search(f"^retryscope lab .* {tool}$", readme, re.MULTILINE)[0])
 
 
 def run(exercise, url, *tools):

@@ -38,7 +38,7 @@ def pages(title):
 
 def load(title, **names):
     """Runs the listing that opens a chapter, and returns all names."""
-    exec("\n".join(pages(title)[0]["code"]["lines"]), names)
+    exec("\n".join(pages(title)[0]["code"]["lines"]), names)  # noqa: S102 - this is the code under test
     return names
 
 
@@ -210,7 +210,7 @@ def test_the_listing_of_the_intent_key_computes_the_key_that_is_shown_and_sent(o
         "escape": quote,
     }
 
-    exec("\n".join(lines), names)
+    exec("\n".join(lines), names)  # noqa: S102 - this is the code under test
     key = names["intent_key"](task["id"], task["tool"], task["args"])
 
     assert lines[-1] == f"# {key}"

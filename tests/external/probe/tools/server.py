@@ -23,7 +23,7 @@ calls: dict[str, tuple[str, asyncio.Task[str]]] = {}
 async def place(item: str, key: str) -> str:
     await asyncio.sleep(HANDLER_SECONDS)
     orders.append(item)
-    with Path(ledger).open("a") as file:
+    with Path(ledger).open("a") as file:  # noqa: ASYNC230 - the order and its line are one step
         print(key, file=file)
     return f"created order {len(orders)}"
 

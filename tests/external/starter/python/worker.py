@@ -41,6 +41,6 @@ def run(job):
 for line in sys.stdin:
     try:
         result = run(json.loads(line))
-    except Exception as error:
+    except Exception as error:  # noqa: BLE001 - the test checks which one it was
         result = {"error": f"{type(error).__name__}: {error}"}
     print(json.dumps(result), flush=True)
