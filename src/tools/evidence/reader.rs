@@ -238,6 +238,9 @@ pub(crate) enum Reason {
     ToolReports4xx(u16),
     /// The error follows a report of finished work.
     PartialFailure,
+    /// The error says outright that work was done, as in "the card was created, but its label is invalid". The guard
+    /// and `import` treat it like a [`Self::VagueError`]. It ranks as ordinary so that it never hides a graver doubt.
+    ConfirmedWork,
 
     // `ResponseKind::AmbiguousError`.
     /// The weakest guess: an error that names no cause ("Function failed"), a tool's bare `{"error": ""}`, or an
@@ -273,6 +276,11 @@ impl Reason {
         matches!(self, Self::BadUpstreamResponse | Self::ErrorWithoutCause | Self::PossibleEffect)
     }
 
+    /// Whether an ordinary error shows that part of the work was done.
+    pub(crate) const fn reports_partial_work(self) -> bool {
+        matches!(self, Self::PartialFailure | Self::ConfirmedWork)
+    }
+
     const fn is_ambiguous(self) -> bool {
         matches!(self.kind(), ResponseKind::AmbiguousError)
     }
@@ -293,7 +301,8 @@ impl Reason {
             | Self::ProgramNotStarted
             | Self::ToolReportsNotSent
             | Self::ToolReports4xx(_)
-            | Self::PartialFailure => ResponseKind::OrdinaryError,
+            | Self::PartialFailure
+            | Self::ConfirmedWork => ResponseKind::OrdinaryError,
             Self::VagueError
             | Self::BadUpstreamResponse
             | Self::ErrorWithoutCause

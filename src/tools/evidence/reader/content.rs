@@ -42,7 +42,8 @@ pub(super) fn classify_text(text: &str, context: Context<'_>) -> Classification 
     let as_json = classify_as_json(text, context).or_else(|| classify_as_json(&python_to_json(text)?, context));
     let classification = as_json.unwrap_or_else(|| refine(text::classify(text, context), text, context));
 
-    let names_no_other_cause = matches!(classification.reason, Reason::LooksLikeRefusal | Reason::OtherError);
+    let names_no_other_cause =
+        matches!(classification.reason, Reason::LooksLikeRefusal | Reason::OtherError | Reason::ConfirmedWork);
     if names_no_other_cause && foreign_field::is_named_in(text, context.arguments) {
         return Reason::BadUpstreamResponse.into();
     }

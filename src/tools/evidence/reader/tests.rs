@@ -140,6 +140,17 @@ fn the_message_of_a_protocol_error_can_overrule_its_code() {
         (-32_600, "upstream timed out", Reason::Timeout),
         // The tool ran, and the client refused to answer its question. So this is an ordinary error, not a rejection.
         (-32_600, "Elicitation not supported", Reason::LooksLikeRefusal),
+        (
+            -32_600,
+            "Cannot send 'elicitation/create': this transport context has no back-channel",
+            Reason::LooksLikeRefusal,
+        ),
+        (-32_600, "Session not found", Reason::LooksLikeRefusal),
+        // Only the standard message, or none, proves that the request never reached the tool.
+        (-32_600, "", Reason::InvalidRequest),
+        (-32_600, "Invalid Request", Reason::InvalidRequest),
+        (-32_600, "MCP error -32600: invalid request: batches are not supported", Reason::InvalidRequest),
+        (-32_600, "Invalid request: upstream timed out", Reason::Timeout),
         // With other codes, the worse of the code and the message wins. -32603 is an internal error.
         (-32_603, "EISDIR: illegal operation", Reason::InternalError),
         (-32_603, "socket hang up", Reason::Disconnect),

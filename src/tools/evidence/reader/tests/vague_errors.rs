@@ -153,3 +153,56 @@ fn an_empty_message_still_hides_its_cause_beside_words_that_explain_a_vague_erro
         assert_eq!(read_flagged(text), Reason::ErrorWithoutCause, "{text}");
     }
 }
+
+#[test]
+fn a_confirmation_directly_before_but_confirms_work() {
+    for text in [
+        "Card 17 was created, but its label could not be set: permission denied",
+        "Card 17 was created but its label could not be set",
+        "The mail has been sent. But the copy is not saved",
+        "Uploaded successfully, but HTTP 404 from the indexer",
+        "No label found: the card was created, but is hidden",
+        "Card 17 was created, but its label is invalid\nhttps://shop.test/cards/17",
+        r#"{"error": {"message": "Refund issued, but the address is invalid"}}"#,
+    ] {
+        for reading in read_as_tool_result(text, Flagged) {
+            assert_eq!(reading.reason, Reason::ConfirmedWork, "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_confirmation_that_is_negated_or_only_possible_confirms_no_work() {
+    for text in [
+        "The card was not created, but its name is invalid",
+        "The card wasn't created, but its name is invalid",
+        "The card hasn’t been created, but its name is invalid",
+        "The card has never been sent, but its name is taken",
+        "No card was created, but its name is invalid",
+        "The card cannot be created, but you may ask an administrator",
+        "The page was updated by someone else, but your version is 3",
+        "Connection OK, but the password is wrong",
+        "Sent 3 fields, but 4 are required",
+    ] {
+        for reading in read_as_tool_result(text, Flagged) {
+            assert_eq!(reading.kind, ResponseKind::OrdinaryError, "{text}");
+            assert_ne!(reading.reason, Reason::ConfirmedWork, "{text}");
+        }
+    }
+}
+
+#[test]
+fn confirmed_work_hides_no_graver_doubt() {
+    for (text, expected) in [
+        ("The card was created, but the indexer timed out", Reason::Timeout),
+        ("The card was created, but: Error executing tool label", Reason::ErrorWithoutCause),
+        ("Error POSTing to endpoint: the card was created, but has no label", Reason::ErrorWithoutCause),
+        ("The card was created but notes.0.path: Expected string", Reason::BadUpstreamResponse),
+    ] {
+        let call = CallInfo { tool: Some("pay"), arguments: Some(&json!({ "amount": 5 })) };
+
+        let reading = classify(RawResponse::Rpc(&tool_result(text, Flagged)), call);
+
+        assert_eq!(reading.reason, expected, "{text}");
+    }
+}
