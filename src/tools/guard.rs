@@ -35,6 +35,7 @@
 //! - `environment`: tells sets of environment variables apart without storing their values.
 //! - `tool_kind`: guesses from a tool's name how harmful a repeat is.
 //! - `record`: a journalled call and its state changes. Pure.
+//! - `clock`: the time, which a test can stop.
 //! - `decision`: what to do with a new call, given the earlier ones. `decision::sharing` has the one rule for answering
 //!   a call with another call's result, and `decision::warning_table` chooses the warning. Pure.
 //! - `store`, `journal`: transactions on records, and their implementation in `SQLite`.
@@ -44,6 +45,7 @@
 //! - `proxy`: the pipes, the event loop, and the questions that it puts to a person.
 //! - `review`: lets a person list and resolve calls.
 
+mod clock;
 mod coordinator;
 mod decision;
 mod environment;
@@ -70,4 +72,4 @@ pub(crate) use output_schema::pattern::Pattern;
 pub use proxy::serve;
 pub use record::Resolution;
 pub use review::WAIT_BEFORE_CHECK;
-pub use review::{UnresolvedCall, resolve_all, unresolved};
+pub use review::{JsonText, UnresolvedCall, resolve_all, unresolved};

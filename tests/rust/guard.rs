@@ -22,4 +22,5 @@ mod retries;
 mod slow_replies;
 mod tasks;
 mod transport;
+mod unreadable;
 mod warnings;

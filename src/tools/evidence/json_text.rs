@@ -1,15 +1,18 @@
 //! Reads and edits JSON as text, so that every byte outside an edit stays as the user wrote it.
 //!
 //! Parsing a body and writing it again would turn `49.50` into `49.5`, round long integers and sort the members.
+//!
+//! This module avoids `serde_json`'s `RawValue` and its own way to build a `Value`. Both give a special meaning to an
+//! object whose first member is named `$serde_json::private::RawValue`, which in another program's message is only data.
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
 
-use serde::Deserializer as _;
-use serde::de::{MapAccess, Visitor};
-use serde_json::Value;
-use serde_json::value::RawValue;
+use serde::de::{Deserialize, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde_json::{Map, Value};
+
+const WHITE_SPACE: [char; 4] = [' ', '\t', '\r', '\n'];
 
 /// The nesting limit for callers that descend into a body, as with [`parse_to_depth`]. They need a limit, because the
 /// text of a nested value is parsed again at each level.
@@ -30,15 +33,47 @@ impl Member<'_> {
 
 /// The members of an object in their order, with any repeated names. `None` if the text is not a JSON object.
 pub(crate) fn members(json: &str) -> Option<Vec<Member<'_>>> {
-    let mut deserializer = serde_json::Deserializer::from_str(json);
-    let members = deserializer.deserialize_map(MemberCollector).ok()?;
-    deserializer.end().ok()?;
-    Some(members)
+    split_list(json, ['{', '}'], |text| {
+        let (quoted_name, rest) = split_value(text).filter(|(name, _)| name.starts_with('"'))?;
+        let (value, rest) = split_value(rest.strip_prefix(':')?)?;
+        Some((Member { quoted_name, value }, rest))
+    })
 }
 
 /// The items of an array. `None` if the text is not a JSON array.
 pub(crate) fn items(json: &str) -> Option<Vec<&str>> {
-    Some(serde_json::from_str::<Vec<&RawValue>>(json).ok()?.into_iter().map(RawValue::get).collect())
+    split_list(json, ['[', ']'], split_value)
+}
+
+/// The entries between two brackets. `split_entry` returns the first entry of a text, and the text after it.
+fn split_list<'a, Entry>(
+    json: &'a str,
+    [open, close]: [char; 2],
+    split_entry: impl Fn(&'a str) -> Option<(Entry, &'a str)>,
+) -> Option<Vec<Entry>> {
+    let mut rest = json.trim_matches(WHITE_SPACE).strip_prefix(open)?.strip_suffix(close)?.trim_matches(WHITE_SPACE);
+    let mut entries = Vec::new();
+    while !rest.is_empty() {
+        let text = if entries.is_empty() { rest } else { rest.strip_prefix(',')? };
+        let (entry, after_entry) = split_entry(text)?;
+        entries.push(entry);
+        rest = after_entry;
+    }
+    Some(entries)
+}
+
+/// The valid JSON value at the start of a text, and the text after it. Neither starts with white space.
+fn split_value(text: &str) -> Option<(&str, &str)> {
+    let text = text.trim_start_matches(WHITE_SPACE);
+    let mut values = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>();
+    values.next()?.ok()?;
+    let (value, rest) = text.split_at(values.byte_offset());
+    Some((value, rest.trim_start_matches(WHITE_SPACE)))
+}
+
+/// Like `serde_json::from_str`, except that no member's name is special.
+pub(crate) fn parse(json: &str) -> serde_json::Result<Value> {
+    serde_json::from_str(json).map(|PlainValue(value)| value)
 }
 
 /// Reads any valid JSON. Levels below `depth` become `"..."`, and a number that is out of range becomes a string.
@@ -157,21 +192,62 @@ fn range_in(whole: &str, part: &str) -> Range<usize> {
     start..start + part.len()
 }
 
-struct MemberCollector;
+/// The result of [`parse`].
+struct PlainValue(Value);
 
-impl<'de> Visitor<'de> for MemberCollector {
-    type Value = Vec<Member<'de>>;
+impl<'de> Deserialize<'de> for PlainValue {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(PlainValueVisitor).map(Self)
+    }
+}
+
+struct PlainValueVisitor;
+
+impl<'de> Visitor<'de> for PlainValueVisitor {
+    type Value = Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("an object")
+        f.write_str("a JSON value")
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut access: A) -> Result<Self::Value, A::Error> {
-        let mut members = Vec::new();
-        while let Some((name, value)) = access.next_entry::<&RawValue, &RawValue>()? {
-            members.push(Member { quoted_name: name.get(), value: value.get() });
+    fn visit_unit<E>(self) -> Result<Value, E> {
+        Ok(Value::Null)
+    }
+
+    fn visit_bool<E>(self, value: bool) -> Result<Value, E> {
+        Ok(value.into())
+    }
+
+    fn visit_i64<E>(self, value: i64) -> Result<Value, E> {
+        Ok(value.into())
+    }
+
+    fn visit_u64<E>(self, value: u64) -> Result<Value, E> {
+        Ok(value.into())
+    }
+
+    fn visit_f64<E>(self, value: f64) -> Result<Value, E> {
+        Ok(value.into())
+    }
+
+    fn visit_str<E>(self, value: &str) -> Result<Value, E> {
+        Ok(value.into())
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut access: A) -> Result<Value, A::Error> {
+        let mut items = Vec::new();
+        while let Some(PlainValue(item)) = access.next_element()? {
+            items.push(item);
         }
-        Ok(members)
+        Ok(Value::Array(items))
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut access: A) -> Result<Value, A::Error> {
+        let mut members = Map::new();
+        while let Some((name, PlainValue(value))) = access.next_entry()? {
+            members.insert(name, value);
+        }
+        Ok(Value::Object(members))
     }
 }
 
@@ -198,6 +274,49 @@ mod tests {
             assert_eq!(set_or_remove(json, &path, Some("7")).unwrap(), with_value);
             assert_eq!(set_or_remove(json, &path, None).unwrap(), without_value);
             assert_eq!(get(with_value, &path), Some("7"));
+        }
+    }
+
+    #[test]
+    fn only_a_valid_object_or_array_is_split() {
+        let texts = [
+            "{}",
+            " [ ] ",
+            r#"{ "a" : 1 , "b":[2,{}]}"#,
+            r#"[-1e9,"]",null ,[[]]]"#,
+            r#"{"a":1,}"#,
+            "{,}",
+            "[1,]",
+            "[,1]",
+            "[1 2]",
+            "{1:2}",
+            r#"{"a" 1}"#,
+            r#"{"a":}"#,
+            r#"{"a":1"b":2}"#,
+            r#"{"a":NaN}"#,
+            "[01]",
+            "[1][2]",
+            "{}}",
+            "{",
+            "[\u{a0}]",
+            "",
+        ];
+        for json in texts {
+            let parsed = serde_json::from_str::<Value>(json).unwrap_or_default();
+            assert_eq!(members(json).map(|members| members.len()), parsed.as_object().map(Map::len), "{json}");
+            assert_eq!(items(json).map(|items| items.len()), parsed.as_array().map(Vec::len), "{json}");
+        }
+    }
+
+    #[test]
+    fn the_name_that_serde_json_reserves_is_only_data() {
+        for name in ["$serde_json::private::RawValue", r"\u0024serde_json::private::RawValue"] {
+            let inner = format!(r#"[{{"{name}":"7"}}]"#);
+            let json = format!(r#"{{"a":{inner}}}"#);
+
+            assert_eq!(get(&json, &["a".into()]), Some(inner.as_str()));
+            assert_eq!(parse(&json).unwrap()["a"][0]["$serde_json::private::RawValue"], "7");
+            assert_eq!(parse_to_depth(&json, DEPTH_MAX), parse(&json).unwrap());
         }
     }
 

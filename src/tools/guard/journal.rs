@@ -17,8 +17,9 @@ use rusqlite::{Connection, TransactionBehavior};
 use self::liveness::Liveness;
 pub(super) use self::server::{ServerIdentity, working_directory_id};
 pub(super) use self::table::CallsTable;
+use super::clock::{self, now};
 use super::error::{Error, ErrorKind, JournalError};
-use super::record::{GuardProcessId, now};
+use super::record::GuardProcessId;
 use super::store::{Durability, JournalStore, JournalTable, Result};
 
 /// How long to wait for another process's transaction.
@@ -70,7 +71,7 @@ impl Journal {
             process: None,
             open: None,
             is_deleted: false,
-            lock_timeout: LOCK_TIMEOUT,
+            lock_timeout: clock::timeout(LOCK_TIMEOUT),
         }
     }
 
@@ -82,7 +83,8 @@ impl Journal {
         work: impl FnOnce(&mut CallsTable<'_>) -> Result<T>,
     ) -> Result<T> {
         let result = self.open_and_transact(durability, work);
-        self.lock_timeout = if matches!(result, Err(JournalError::Locked)) { LOCK_RETRY_TIMEOUT } else { LOCK_TIMEOUT };
+        let is_locked = matches!(result, Err(JournalError::Locked));
+        self.lock_timeout = clock::timeout(if is_locked { LOCK_RETRY_TIMEOUT } else { LOCK_TIMEOUT });
         result
     }
 
@@ -128,7 +130,7 @@ impl Journal {
         {
             // Clear the write-ahead log, which still has the deleted arguments, because they may be private. If the log
             // is busy now, a later purge clears it.
-            open.connection.busy_timeout(LOCK_RETRY_TIMEOUT)?;
+            open.connection.busy_timeout(clock::timeout(LOCK_RETRY_TIMEOUT))?;
             open.connection.execute_batch("PRAGMA wal_checkpoint(TRUNCATE)")?;
         }
         Ok(())

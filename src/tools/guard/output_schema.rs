@@ -27,6 +27,7 @@ mod tests;
 mod validator;
 
 use std::sync::OnceLock;
+use std::time::Duration;
 use std::{fmt, thread};
 
 use serde_json::Value;
@@ -34,9 +35,12 @@ use serde_json::Value;
 use self::dialect::{Dialect, Draft};
 use self::rewrite::rewrite;
 use self::validator::{Validator, Validity};
+use super::clock;
 
 /// Enough for the deepest JSON under the deepest schema that [`rewrite()`] accepts. Only the used part takes memory.
 const STACK_BYTES: usize = 128 * 1024 * 1024;
+/// The time limit of each validator.
+const TIME_MAX: Duration = Duration::from_secs(1);
 /// Under a recursive schema, Python may run out of stack on deeper content.
 const CONTENT_DEPTH_MAX: usize = 24;
 
@@ -79,24 +83,28 @@ impl OutputSchema {
 
     /// The content is `SdkMayThrow` if the validation thread cannot start, or panics.
     pub(super) fn check(&self, content: &Value) -> Conformance {
+        self.check_within(content, clock::timeout(TIME_MAX))
+    }
+
+    fn check_within(&self, content: &Value, time_max: Duration) -> Conformance {
         let checked = thread::scope(|scope| {
             let builder = thread::Builder::new().name("output schema".to_owned()).stack_size(STACK_BYTES);
-            builder.spawn_scoped(scope, || self.check_on_this_thread(content)).ok()?.join().ok()
+            builder.spawn_scoped(scope, || self.check_on_this_thread(content, time_max)).ok()?.join().ok()
         });
         checked.unwrap_or(Conformance::SdkMayThrow)
     }
 
-    fn check_on_this_thread(&self, content: &Value) -> Conformance {
+    fn check_on_this_thread(&self, content: &Value, time_max: Duration) -> Conformance {
         if nesting_depth(content) <= CONTENT_DEPTH_MAX
             && let Some(validators) = self.sdk_validators.get_or_init(|| compile_for_sdks(&self.source))
-            && validators.iter().all(|validator| validator.validate(content) == Validity::Valid)
+            && validators.iter().all(|validator| validator.validate(content, time_max) == Validity::Valid)
         {
             return Conformance::AllSdksAccept;
         }
 
         let validator =
             self.shape_validator.get_or_init(|| Validator::compile(rewrite(&self.source, Dialect::ShapeOnly)?));
-        match validator.as_ref().map(|validator| validator.validate(content)) {
+        match validator.as_ref().map(|validator| validator.validate(content, time_max)) {
             Some(Validity::Invalid) => Conformance::WrongShape,
             Some(Validity::Valid | Validity::Undecidable) | None => Conformance::SdkMayThrow,
         }

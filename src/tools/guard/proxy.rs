@@ -8,6 +8,7 @@
 
 mod client;
 mod discovery;
+mod id_scanner;
 mod long_line;
 mod questions;
 mod relayed_writes;
@@ -34,12 +35,13 @@ use self::relayed_writes::OpenRelayedWrites;
 use self::task_outcome::BackgroundTaskSchemas;
 use self::tasks::BackgroundTaskRequest;
 use self::transport::{Event, Peer, Transport};
+use super::clock::{self, now};
 use super::coordinator::{Coordinator, ProxyAction, ReplyContent, ReplyReceipt, SendId, Settings};
 use super::environment::Environment;
 use super::error::{Error, ErrorKind, printable_path};
 use super::journal::{Journal, ServerIdentity, working_directory_id};
 use super::options::Options;
-use super::record::{Client, Timestamp, now};
+use super::record::{Client, Timestamp};
 use super::reply::{Reply, ReplyComposer, wording};
 use super::request::{ToolRequest, random_i64};
 use super::tool_kind::ToolKind;
@@ -59,6 +61,7 @@ const PURGE_INTERVAL: Duration = Duration::from_secs(10);
 /// Returns the exit status: the server's if it exits first, and 128 plus the number after a signal.
 pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize) -> Result<u8, Error> {
     options.check()?;
+    clock::follow_journal(journal);
     let environment = Environment::new(std::env::vars_os(), random_i64());
     let settings = options.settings(Client { process: random_i64(), directory: working_directory_id(), environment });
     let mut proxy = Proxy {
@@ -167,7 +170,7 @@ impl Proxy<'_> {
         let started = Instant::now();
         let [mut polled_at, mut journal_checked_at, mut purged_at] = [started; 3];
         self.is_idle = false;
-        while self.is_server_output_open && condition(self) && started.elapsed() < timeout {
+        while self.is_server_output_open && condition(self) && started.elapsed() < clock::timeout(timeout) {
             let event = self.transport.receive(POLL_INTERVAL);
             self.is_idle = event.is_none();
             match event {
@@ -196,7 +199,7 @@ impl Proxy<'_> {
                 self.close_settled_questions();
                 journal_checked_at = Instant::now();
             }
-            if purged_at.elapsed() >= PURGE_INTERVAL {
+            if purged_at.elapsed() >= clock::timeout(PURGE_INTERVAL) {
                 // If the journal is broken, the next guarded call reports that.
                 _ = self.journal.purge_expired();
                 purged_at = Instant::now();

@@ -22,8 +22,6 @@ mod retention;
 mod state;
 mod warnings;
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 pub(super) use self::change::{MessageNumber, RecordChange};
 pub(super) use self::delivery::ReplyTiming;
 pub(super) use self::latest_request::RequestStatus;
@@ -31,7 +29,7 @@ pub(super) use self::origin::{Client, RecordedDirectory, RecordedEnvironment};
 pub use self::resolution::Resolution;
 pub(super) use self::retention::FINISHED_CALL_RETENTION;
 pub(super) use self::state::{SendOutcome, State};
-pub(super) use self::warnings::{Warning, WarningKind, WarningLevel};
+pub(super) use self::warnings::{COPY_HOLD, REPEATED_WARNING_PERIOD, Warning, WarningKind, WarningLevel};
 
 /// Microseconds since the Unix epoch. Processes compare these, so a monotonic clock would not do.
 pub(super) type Timestamp = i64;
@@ -50,11 +48,6 @@ pub(super) const END_OF_TIME: Timestamp = Timestamp::MAX;
 const LONG_AGO: Timestamp = 0;
 /// How long a stored result may answer a retry, counted from the call's first send.
 pub(super) const REPLAY_PERIOD: i64 = 600 * SECOND;
-
-pub(super) fn now() -> Timestamp {
-    let elapsed = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    elapsed.as_micros().try_into().unwrap_or_default()
-}
 
 /// One call. Its arguments and response can be large, and are loaded separately.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

@@ -65,7 +65,7 @@ impl ReplyComposer<'_> {
             }
             // Only a call that a person has resolved has no stored response.
             ReplyContent::Replay(call, None) => self.confirmed_by_person(call),
-            ReplyContent::NoResponse(call) => self.error(&wording::no_response_text(call, self.journal_path)),
+            ReplyContent::NoResponse { label, why_unreadable } => self.error(&wording::no_response_text(label, why_unreadable.as_deref(), self.journal_path)),
             ReplyContent::RefusedUntilResolved(blocking_call) => {
                 self.error(&wording::refusal_text(&blocking_call, self.journal_path))
             }

@@ -6,14 +6,16 @@
 use std::path::Path;
 
 use chrono::{DateTime, SecondsFormat};
-use serde::Serialize;
+use serde::de::IgnoredAny;
+use serde::{Serialize, Serializer};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
+use super::clock::{self, now};
 use super::error::{Error, ErrorKind, JournalError};
 use super::journal::{CallsTable, Journal};
 use super::outcome::response_text;
-use super::record::{CallId, Record, RecordChange, Resolution, State, now};
+use super::record::{CallId, Record, RecordChange, Resolution, State};
 use super::store::{self, Durability, JournalTable as _, JournalUpdate, RecordSelector};
 use crate::evidence::json_text;
 use crate::evidence::secrets::Masker;
@@ -37,11 +39,41 @@ pub struct UnresolvedCall {
     /// The server's program, and its script or package.
     pub server: String,
     pub tool: String,
-    pub arguments: Box<RawValue>,
+    pub arguments: JsonText,
     /// The idempotency key that the server received.
-    pub key: Option<Box<RawValue>>,
+    pub key: Option<JsonText>,
     /// The text of the server's response.
     pub response: Option<String>,
+}
+
+/// Valid JSON, whose numbers keep every digit if it is serialised.
+#[derive(Debug)]
+pub struct JsonText(String);
+
+impl JsonText {
+    fn new(text: String) -> store::Result<Self> {
+        serde_json::from_str::<IgnoredAny>(&text).map_err(|_| JournalError::Corrupt)?;
+        Ok(Self(text))
+    }
+
+    pub fn get(&self) -> &str {
+        &self.0
+    }
+}
+
+impl Serialize for JsonText {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if let Ok(raw) = serde_json::from_str::<&RawValue>(&self.0) {
+            return raw.serialize(serializer);
+        }
+
+        // `RawValue` refuses an object with a name that it reserves, at any depth.
+        let part = |text: &str| Self(text.to_owned());
+        match json_text::members(&self.0) {
+            Some(members) => serializer.collect_map(members.iter().map(|member| (member.name(), part(member.value)))),
+            None => serializer.collect_seq(json_text::items(&self.0).into_iter().flatten().map(part)),
+        }
+    }
 }
 
 /// The unresolved calls of all servers, oldest first. A journal that does not exist has none.
@@ -67,8 +99,8 @@ fn describe(calls: &CallsTable<'_>, record: Record) -> store::Result<UnresolvedC
         sent_at: sent_at.to_rfc3339_opts(SecondsFormat::Secs, true),
         server: calls.server_name(record.id)?,
         tool: record.tool,
-        arguments: raw_json(payload.arguments)?,
-        key: record.key.map(raw_json).transpose()?,
+        arguments: JsonText::new(payload.arguments)?,
+        key: record.key.map(JsonText::new).transpose()?,
         response: payload.response.map(|response| response_text(&Message::parse(response))),
     };
     without_secrets(call)
@@ -91,16 +123,12 @@ fn without_secrets(mut call: UnresolvedCall) -> store::Result<UnresolvedCall> {
     });
 
     if has_secret {
-        call.arguments = raw_json(json_text::write_keeping_number_spelling(&arguments, call.arguments.get()))?;
+        call.arguments = JsonText::new(json_text::write_keeping_number_spelling(&arguments, call.arguments.get()))?;
         if let Some(key) = key {
-            call.key = Some(raw_json(Value::from(key).to_string())?);
+            call.key = Some(JsonText::new(Value::from(key).to_string())?);
         }
     }
     Ok(call)
-}
-
-fn raw_json(text: String) -> store::Result<Box<RawValue>> {
-    RawValue::from_string(text).map_err(|_| JournalError::Corrupt)
 }
 
 /// Records what a person found out about these calls. If one cannot be resolved, none is. Returns those that are still
@@ -154,6 +182,7 @@ fn purge_and_transact_if_exists<T>(
     path: &Path,
     work: impl FnOnce(&mut CallsTable<'_>) -> store::Result<T>,
 ) -> Result<Option<T>, Error> {
+    clock::follow_journal(path);
     let run = || {
         if !path.try_exists()? {
             return Ok(None);

@@ -15,7 +15,7 @@ pub(super) enum ToolKind {
     Creates,
     /// Each call takes another item, as with `pop` or `next_task`, so identical calls are normal.
     Takes,
-    /// It lacks `readOnlyHint`, but is named like `get_job` or `build`.
+    /// No hint says whether it writes, and it is named like `get_job` or `build`.
     Reads,
     /// The name does not say, as with `export`.
     #[default]

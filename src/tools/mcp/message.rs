@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::raw_json::{self, BYTE_ORDER_MARK};
-use crate::evidence::payload;
+use crate::evidence::{json_text, payload};
 
 /// `serde_json` parses up to 127 levels, of which `params` takes one. The object `arguments` is the first of these.
 pub(crate) const ARGUMENT_LEVELS_MAX: usize = 126;
@@ -40,7 +40,13 @@ impl Message {
             return self.text.clone();
         }
 
-        raw_json::with_member(&self.text, "id", &id.to_string()).unwrap_or_else(|| self.text.clone())
+        let object = self.text.trim_start_matches(BYTE_ORDER_MARK);
+        json_text::set_or_remove(object, &["id".to_owned()], Some(&id.to_string())).unwrap_or_else(|| self.text.clone())
+    }
+
+    /// Why no part of the text can be parsed. `None` if some part can.
+    pub(crate) fn parse_error(&self) -> Option<serde_json::Error> {
+        if self.json.is_null() { parse_json(&self.text).err() } else { None }
     }
 
     /// The message itself, or each message of a batch.
@@ -145,13 +151,13 @@ fn tool_output(result: &Value) -> &Value {
 }
 
 fn parse_leniently(text: &str) -> Value {
-    if let Some(json) = parse_json(text) {
+    if let Ok(json) = parse_json(text) {
         return json;
     }
 
     // JavaScript writes half a surrogate pair if it cuts a string in the middle of an emoji.
     if text.contains("\\u")
-        && let Some(json) = parse_json(&payload::repair_unicode(text.as_bytes()))
+        && let Ok(json) = parse_json(&payload::repair_unicode(text.as_bytes()))
     {
         return json;
     }
@@ -162,8 +168,8 @@ fn parse_leniently(text: &str) -> Value {
     fields.into_iter().map(|(name, raw)| (name, parse_json(raw).unwrap_or(Value::Null))).collect()
 }
 
-fn parse_json(text: &str) -> Option<Value> {
-    serde_json::from_str(text.trim_start_matches(BYTE_ORDER_MARK)).ok()
+fn parse_json(text: &str) -> serde_json::Result<Value> {
+    json_text::parse(text.trim_start_matches(BYTE_ORDER_MARK))
 }
 
 #[cfg(test)]

@@ -5,15 +5,16 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
-use serde_json::value::RawValue;
+
+use crate::evidence::json_text;
 
 /// Some programs on Windows write this before their first message.
-pub(super) const BYTE_ORDER_MARK: char = '\u{feff}';
+pub(crate) const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// The members of a JSON object, as text.
 pub(crate) fn members(object: &str) -> Option<BTreeMap<String, &str>> {
-    let members: BTreeMap<String, &RawValue> = serde_json::from_str(object.trim_start_matches(BYTE_ORDER_MARK)).ok()?;
-    Some(members.into_iter().map(|(name, value)| (name, value.get())).collect())
+    let members = json_text::members(object.trim_start_matches(BYTE_ORDER_MARK))?;
+    members.iter().map(|member| Some((serde_json::from_str(member.quoted_name).ok()?, member.value))).collect()
 }
 
 pub(crate) fn member<'a>(object: &'a str, name: &str) -> Option<&'a str> {
@@ -67,8 +68,7 @@ fn try_canonical(text: &str) -> Option<String> {
     match text.as_bytes().first()? {
         b'{' => Some(join_members(members(text)?.into_iter().map(|(name, value)| (name, canonical(value))))),
         b'[' => {
-            let items: Vec<&RawValue> = serde_json::from_str(text).ok()?;
-            let items: Vec<String> = items.iter().map(|item| canonical(item.get())).collect();
+            let items: Vec<String> = json_text::items(text)?.into_iter().map(canonical).collect();
             Some(format!("[{}]", items.join(",")))
         }
         b'"' => Some(serde_json::from_str::<Value>(text).ok()?.to_string()),

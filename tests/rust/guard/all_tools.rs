@@ -37,6 +37,7 @@ fn table() -> Vec<(Value, Kind)> {
         (success(r#"Database error: near "VALUE": syntax error"#), Kind::Ordinary),
         (success(r#"{"status":"failed"}"#), Kind::Vague),
         (success(r#"{"status":"failure"}"#), Kind::Vague),
+        (failure("The mail was sent, but its label is invalid"), Kind::Vague),
         (success(user_errors), Kind::Ordinary),
         (success("Error: timed out"), Kind::Ambiguous),
         (success("504 Gateway Timeout"), Kind::Guess),
@@ -87,7 +88,8 @@ fn lab_passes(setup: &Setup, result: &Value) -> bool {
 /// Whether the probe takes this result for an accepted first request.
 fn probe_accepts(setup: &Setup, result: &Value) -> bool {
     let skip = "--skip=concurrent,disconnect,new-key,volatile-headers,missing-key,reordered-json,history";
-    let mut probe = retryscope(setup, &["probe", "--tool=send", "--data={}", skip, "--", "sh", "-c", SERVER]);
+    let mut probe =
+        retryscope(setup, &["probe", "--tool=send", "--data={}", "--timeout=2m", skip, "--", "sh", "-c", SERVER]);
     let output = probe.env("RESULT", result.to_string()).output().unwrap();
     let is_refused = output.status.code() == Some(2);
     assert_eq!(is_refused, String::from_utf8_lossy(&output.stderr).contains("must succeed"), "{output:?}");

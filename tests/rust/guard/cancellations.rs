@@ -1,6 +1,5 @@
 //! A person's Stop, timeouts, and the cancellations that real clients send besides.
 
-use std::thread;
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -42,9 +41,8 @@ fn a_cancellation_without_a_reason_is_a_stop_until_the_clients_timeout() {
     assert_cancelled(&guard, &request);
     assert_error(&guard.intercepted("send", &mail("hi")), &["was stopped"]);
 
-    let mut guard = setup.start(&["--client-timeout", "1ms"]);
     let (id, _) = guard.forwarded("order", &mail("hi"));
-    thread::sleep(Duration::from_millis(2));
+    setup.pass_seconds(59);
     guard.cancel_without_reason(id);
     guard.assert_quiet();
 }
@@ -58,6 +56,22 @@ fn a_cancellation_without_a_reason_that_crosses_the_reply_has_lost_it() {
     guard.result_of(id);
     guard.cancel_without_reason(id);
     assert_replay(&guard.intercepted("send", &mail("hi")), "sent 1");
+}
+
+#[test]
+fn a_cancellation_undoes_a_delivery_for_ten_seconds() {
+    for (seconds, is_repeat_sent) in [(9, false), (10, true)] {
+        let setup = Setup::new();
+        let mut guard = setup.start(&[]);
+        let (id, request) = guard.forwarded("send", &mail("hi"));
+        guard.respond(&request, &success("sent 1"));
+        guard.result_of(id);
+
+        setup.pass_seconds(seconds);
+        guard.cancel(id);
+
+        assert_eq!(guard.forwards("send", &mail("hi")), is_repeat_sent, "{seconds} s");
+    }
 }
 
 #[test]
@@ -120,7 +134,7 @@ fn a_cancellation_is_held_back_if_it_may_be_a_timeout() {
         let setup = Setup::new();
         let mut guard = setup.start(options);
         let (id, request) = guard.forwarded("send", &mail("hi"));
-        thread::sleep(Duration::from_millis(delay_ms));
+        setup.pass(Duration::from_millis(delay_ms));
         for reason in reasons {
             guard.cancel_because(id, reason);
         }
@@ -152,7 +166,10 @@ fn another_call_waits_only_briefly_for_one_that_never_ends() {
     let setup = Setup::new();
     let mut guard = setup.start(&[]);
     guard.times_out("send", &mail("hi"));
-    assert_error(&guard.intercepted("send", &mail("hello")), &["is still running", "it will be sent"]);
+    assert_error(
+        &guard.intercepted_after_wait(&setup, "send", &mail("hello")),
+        &["is still running", "it will be sent"],
+    );
     guard.completes("send", &mail("hello"), &success("sent"));
 }
 

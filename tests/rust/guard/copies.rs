@@ -4,17 +4,15 @@ use serde_json::{Value, json};
 
 use super::harness::{Guard, REPEATED, Setup, assert_error, assert_replay, failure, mail, success};
 
-/// Makes a call that must wait for the running call, and counts as arriving `seconds` after it.
-fn call_after(seconds: i64, setup: &Setup, guard: &mut Guard, tool: &str, arguments: &Value) -> u64 {
-    setup.set_age_of_calls(seconds);
+/// Makes a call that must wait for the running call.
+fn waiting_call(guard: &mut Guard, tool: &str, arguments: &Value) -> u64 {
     let id = guard.call(tool, arguments);
     guard.assert_quiet();
     id
 }
 
-/// A slow machine could take over a second, so the first call is dated in the future.
-fn copy(setup: &Setup, guard: &mut Guard) -> u64 {
-    call_after(-100, setup, guard, "send", &mail("hi"))
+fn copy(guard: &mut Guard) -> u64 {
+    waiting_call(guard, "send", &mail("hi"))
 }
 
 #[test]
@@ -23,7 +21,7 @@ fn only_the_first_of_three_gets_the_success() {
         let setup = Setup::new();
         let mut guard = setup.start(options);
         let (first, request) = guard.forwarded("send", &mail("hi"));
-        let copies = [copy(&setup, &mut guard), copy(&setup, &mut guard)];
+        let copies = [copy(&mut guard), copy(&mut guard)];
 
         guard.respond(&request, &success("item 1"));
 
@@ -40,7 +38,7 @@ fn the_copys_retry_is_withheld_until_a_different_call_and_ten_seconds() {
     let setup = Setup::new();
     let mut guard = setup.start(&[]);
     let (first, request) = guard.forwarded("send", &mail("hi"));
-    let second = copy(&setup, &mut guard);
+    let second = copy(&mut guard);
     guard.respond(&request, &success("item 1"));
     guard.result_of(first);
     guard.result_of(second);
@@ -61,7 +59,7 @@ fn a_copy_through_another_guard_is_warned_too() {
     let setup = Setup::new();
     let [mut one, mut another] = [setup.start(&[]), setup.start(&[])];
     let (first, request) = one.forwarded("send", &mail("hi"));
-    let second = copy(&setup, &mut another);
+    let second = copy(&mut another);
 
     one.respond(&request, &success("item 1"));
     assert_eq!(one.result_of(first), success("item 1"));
@@ -75,7 +73,7 @@ fn a_cancelled_copy_neither_stops_the_call_nor_leaves_a_doubt() {
     let setup = Setup::new();
     let mut guard = setup.start(&[]);
     let (first, request) = guard.forwarded("send", &mail("hi"));
-    let [second, third] = [copy(&setup, &mut guard), copy(&setup, &mut guard)];
+    let [second, third] = [copy(&mut guard), copy(&mut guard)];
 
     guard.cancel_because(second, "caller cancelled");
     guard.assert_quiet();
@@ -92,13 +90,15 @@ fn a_rewording_is_warned_only_if_the_guard_of_a_waiting_copy_has_died() {
         let setup = Setup::new();
         let [mut one, mut another] = [setup.start(&[]), setup.start(&[])];
         one.forwarded("send", &mail("hi"));
-        copy(&setup, &mut another);
+        copy(&mut another);
+        let mut third = setup.start(&[]);
 
         if has_died {
             another.kill();
+            assert_error(&third.intercepted_after_wait(&setup, "send", &mail("hello")), &["is still running"]);
+        } else {
+            assert!(third.forwards("send", &mail("hello")));
         }
-
-        assert_eq!(setup.start(&[]).forwards("send", &mail("hello")), !has_died);
     }
 }
 
@@ -109,7 +109,7 @@ fn a_copy_shares_if_the_first_request_is_cancelled() {
             let setup = Setup::new();
             let [mut one, mut another] = [setup.start(&[]), setup.start(&[])];
             let (first, request) = one.forwarded("send", &mail("hi"));
-            let second = copy(&setup, if has_own_guard { &mut another } else { &mut one });
+            let second = copy(if has_own_guard { &mut another } else { &mut one });
 
             one.cancel_because(first, reason);
             one.assert_quiet();
@@ -125,7 +125,7 @@ fn a_copy_shares_if_the_first_client_disconnects() {
     let setup = Setup::new();
     let [mut one, mut another] = [setup.start(&[]), setup.start(&[])];
     let (_, request) = one.forwarded("send", &mail("hi"));
-    let second = copy(&setup, &mut another);
+    let second = copy(&mut another);
 
     one.process.stdin = None;
     setup.wait_until("overdue_at < 1 << 62");
@@ -139,7 +139,7 @@ fn stopping_the_call_and_its_copy_reaches_the_server() {
     for is_copy_stopped_first in [false, true] {
         let setup = Setup::new();
         let mut guard = setup.start(&[]);
-        let mut ids = [guard.forwarded("send", &mail("hi")).0, copy(&setup, &mut guard)];
+        let mut ids = [guard.forwarded("send", &mail("hi")).0, copy(&mut guard)];
         if is_copy_stopped_first {
             ids.reverse();
         }
@@ -157,13 +157,14 @@ fn a_repeat_shares_if_it_is_later_or_has_an_identity_or_the_clients_key() {
     let keyed = json!({ "amount": 5, "idempotency_key": "a" });
     for (seconds, options, tool, arguments) in [
         (1, &[][..], "send", &mail("hi")),
-        (-100, &["--identity", "send=to"], "send", &mail("hi")),
-        (-100, &[], "pay", &keyed),
+        (0, &["--identity", "send=to"], "send", &mail("hi")),
+        (0, &[], "pay", &keyed),
     ] {
         let setup = Setup::new();
         let mut guard = setup.start(options);
         let (first, request) = guard.forwarded(tool, arguments);
-        let second = call_after(seconds, &setup, &mut guard, tool, arguments);
+        setup.pass_seconds(seconds);
+        let second = waiting_call(&mut guard, tool, arguments);
 
         guard.respond(&request, &success("done"));
 
@@ -178,7 +179,7 @@ fn a_key_that_the_guard_adds_makes_no_retry() {
     let mut guard = setup.start(&["--trust-keys"]);
     let payment = json!({ "amount": 5 });
     let (first, request) = guard.forwarded("pay", &payment);
-    let second = call_after(-100, &setup, &mut guard, "pay", &payment);
+    let second = waiting_call(&mut guard, "pay", &payment);
 
     guard.respond(&request, &success("paid"));
 
@@ -191,7 +192,7 @@ fn a_copy_shares_an_error() {
     let setup = Setup::new();
     let mut guard = setup.start(&[]);
     let (first, request) = guard.forwarded("send", &mail("hi"));
-    let second = copy(&setup, &mut guard);
+    let second = copy(&mut guard);
 
     guard.respond(&request, &failure("no such queue"));
 
@@ -217,7 +218,6 @@ fn a_copy_does_not_get_the_first_calls_task() {
     let call = json!({ "name": "send", "task": {} });
     let first = guard.request("tools/call", &call);
     let request = guard.server_receives();
-    setup.set_age_of_calls(-100);
     guard.request("tools/call", &call);
     guard.assert_quiet();
 

@@ -50,19 +50,17 @@ fn an_unseen_result_is_neither_shared_nor_quoted() {
 #[test]
 fn a_call_is_not_sent_while_one_that_timed_out_elsewhere_still_runs() {
     let setup = Setup::new();
-    let [mut before, mut after] = two_databases(&setup, &["--client-timeout", "100ms"]);
+    let [mut before, mut after] = two_databases(&setup, &[]);
     let request = before.times_out("send", &mail("hi"));
     for _ in 0..2 {
-        assert_error(&after.intercepted("send", &mail("hi")), &["not sent"]);
+        assert_error(&after.intercepted_after_wait(&setup, "send", &mail("hi")), &["not sent"]);
     }
     before.respond(&request, &success("sent"));
     before.assert_quiet();
 
-    // A warning counts only if it is written within the client's timeout, and a busy machine needs more than 100 ms.
-    let mut patient = setup.start_for("production", &[]);
-    assert_error(&patient.intercepted("send", &mail("hi")), &["succeeded", REPEATED]);
-    patient.reads();
-    assert!(patient.forwards("send", &mail("hi")));
+    assert_error(&after.intercepted("send", &mail("hi")), &["succeeded", REPEATED]);
+    after.reads();
+    assert!(after.forwards("send", &mail("hi")));
 }
 
 #[test]
@@ -148,7 +146,7 @@ fn a_rewording_is_not_sent_during_the_repeat_of_a_call_that_was_not_applied() {
 
         let mut after = setup.start_for(database, &[]);
         after.forwarded("pay", &payment);
-        let mut impatient = setup.start_for(database, &["--client-timeout", "100ms"]);
-        assert_error(&impatient.intercepted("pay", &json!({ "amount": 5, "note": "again" })), &["not sent"]);
+        let rewording = json!({ "amount": 5, "note": "again" });
+        assert_error(&setup.start_for(database, &[]).intercepted_after_wait(&setup, "pay", &rewording), &["not sent"]);
     }
 }

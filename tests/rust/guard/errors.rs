@@ -1,9 +1,7 @@
 //! Ordinary errors, guessed timeouts, pending results and late replies, after which no person is needed.
 
-use std::thread;
 use std::time::Duration;
 
-use rusqlite::Connection;
 use serde_json::{Value, json};
 
 use crate::guard::harness::{ONCE, Setup, assert_error, assert_replay, failure, mail, success};
@@ -66,8 +64,7 @@ fn an_error_holds_the_same_call_for_ten_minutes_even_across_processes() {
         let mut guard = setup.start(&[]);
         guard.completes("send", &mail("hi"), &failure("no such folder"));
         guard.close();
-        let time_passes = "UPDATE calls SET held_until = held_until - ?1, relevant_until = relevant_until - ?1";
-        Connection::open(setup.journal()).unwrap().execute(time_passes, [minutes * 60_000_000]).unwrap();
+        setup.pass_minutes(minutes);
         assert_eq!(setup.start(&[]).forwards("send", &mail("hi")), is_released, "{minutes}");
     }
 }
@@ -95,6 +92,39 @@ fn a_protocol_error_from_a_tool_is_ordinary_unless_it_names_a_lost_outcome() {
         assert!(!guard.forwards("send", &mail("hi")));
         assert_eq!(setup.unresolved().len(), unresolved, "{message}");
     }
+}
+
+#[test]
+fn an_invalid_request_is_a_rejection_only_in_the_standard_words() {
+    let inside_tool = "Cannot send 'elicitation/create': this transport context has no back-channel";
+    for (message, is_rejection) in [(inside_tool, false), ("Invalid Request", true), ("", true)] {
+        for (options, words) in [(&[][..], ONCE), (&["--identity", "send=to"], "unknown: escalate")] {
+            let setup = Setup::new();
+            let mut guard = setup.start(options);
+            let (_, request) = guard.forwarded("send", &mail("hi"));
+
+            guard.server_sends(&json!({ "id": request["id"], "error": { "code": -32_600, "message": message } }));
+            guard.client_receives();
+
+            if is_rejection {
+                assert!(guard.forwards("send", &mail("hi")), "{message}");
+            } else {
+                assert_error(&guard.intercepted("send", &mail("hi")), &[words]);
+            }
+        }
+    }
+}
+
+#[test]
+fn an_error_that_confirms_work_costs_a_reworded_call_one_warning() {
+    let setup = Setup::new();
+    let mut guard = setup.start(&[]);
+    guard.completes("send", &mail("a"), &failure("The mail was not sent, but its address is invalid"));
+
+    guard.completes("send", &mail("b"), &failure("The mail was sent, but its label is invalid"));
+
+    assert_error(&guard.intercepted("send", &mail("c")), &["Call 2 ", "a partial failure", ONCE]);
+    assert!(guard.forwards("send", &mail("c")));
 }
 
 #[test]
@@ -148,7 +178,7 @@ fn the_warning_about_a_poll_does_not_cover_a_later_timeout() {
     guard.completes("send", &mail("hi"), &success("Still running"));
     assert!(!guard.forwards("send", &mail("hi")));
     guard.times_out("send", &mail("hi"));
-    assert!(!guard.forwards("send", &mail("hello")));
+    assert_error(&guard.intercepted_after_wait(&setup, "send", &mail("hello")), &["is still running"]);
 }
 
 #[test]
@@ -250,13 +280,12 @@ fn with_an_identity_an_ordinary_error_is_unknown() {
     assert_error(&guard.intercepted("send", &mail("hello")), &["unknown: escalate"]);
 }
 
-/// The default timeout of 59 s is covered by the exploration and by `.ci/guard`.
 #[test]
 fn a_reply_after_a_stated_timeout_is_not_seen() {
     let setup = Setup::new();
     let mut guard = setup.start(&["--client-timeout", "1s"]);
     let (id, request) = guard.forwarded("send", &mail("hi"));
-    thread::sleep(Duration::from_millis(1_100));
+    setup.pass(Duration::from_millis(1_100));
     guard.respond(&request, &success("sent 1"));
     guard.result_of(id);
     assert_replay(&guard.intercepted("send", &mail("hi")), "sent 1");
@@ -270,7 +299,7 @@ fn a_call_is_not_unknown_while_its_client_waits() {
     let second = guard.times_out("pay", &json!({}));
     let joined = guard.call("pay", &json!({}));
     guard.times_out("order", &mail("abandoned"));
-    thread::sleep(Duration::from_millis(10_500));
+    setup.pass(Duration::from_millis(10_500));
     let states: Vec<Value> = setup.unresolved().iter().map(|call| call["state"].clone()).collect();
     assert_eq!(states, ["running", "running", "unknown"]);
     assert_error(&guard.intercepted("order", &mail("abandoned")), &["unknown: escalate"]);

@@ -1,22 +1,30 @@
-//! Starts guards, and lets a test send and receive the messages of both sides. No test depends on a race.
+//! Starts guards, and lets a test send and receive the messages of both sides.
+//!
+//! No test depends on the machine's speed. The guards of a [`Setup`] read a stopped clock, which only
+//! [`Setup::pass`] advances, and none of their waits for a pipe or a lock runs out.
 
+use std::fs::File;
 use std::io::{BufRead as _, BufReader, Read, Write as _};
 use std::net::Shutdown;
 use std::os::fd::OwnedFd;
+use std::os::unix::fs::FileExt as _;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 use std::{fs, process, thread};
 
+use rusqlite::Connection;
 use serde_json::{Value, json};
 
 use crate::support;
 
 /// Only stops a hang.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(120);
+/// How long a possible retry waits for the end of a running call.
+const WAIT_FOR_RUNNING_CALL: Duration = Duration::from_secs(4);
 /// The end of a warning after which the call is sent.
 pub(crate) const ONCE: &str = "call the tool again, and it will be sent";
 /// Part of the repeated warning, after which the call is still withheld.
@@ -35,6 +43,14 @@ pub(crate) struct Setup {
 
 impl Setup {
     pub(crate) fn new() -> Self {
+        let setup = Self::with_system_clock();
+        File::create(setup.clock_path()).unwrap();
+        setup.set_time(UNIX_EPOCH.elapsed().unwrap().as_micros().try_into().unwrap());
+        setup
+    }
+
+    /// For a test in which a wait for a pipe or a lock must run out. It must pass however long each step takes.
+    pub(crate) fn with_system_clock() -> Self {
         static NEXT: AtomicU32 = AtomicU32::new(0);
         let name = format!("guard-{}-{}", process::id(), NEXT.fetch_add(1, Ordering::Relaxed));
         let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
@@ -45,6 +61,12 @@ impl Setup {
 
     pub(crate) fn journal(&self) -> PathBuf {
         self.directory.join("retryscope/guard.db")
+    }
+
+    pub(crate) fn open_journal(&self) -> Connection {
+        let connection = Connection::open(self.journal()).unwrap();
+        connection.busy_timeout(TIMEOUT).unwrap();
+        connection
     }
 
     pub(crate) fn program(&self) -> Command {
@@ -78,31 +100,40 @@ impl Setup {
         Guard::spawn(self.program(), options, name).listed()
     }
 
-    pub(crate) fn pass_minutes(&self, minutes: i64) {
-        self.pass_seconds(minutes * 60);
+    pub(crate) fn pass_minutes(&self, minutes: u64) {
+        self.pass(Duration::from_mins(minutes));
     }
 
-    /// Makes the calls in the journal older, with their warnings.
-    pub(crate) fn pass_seconds(&self, seconds: i64) {
-        let statement = "UPDATE calls SET started_at = started_at - ?1, requested_at = requested_at - ?1, \
-            replay_until = replay_until - ?1, seen_at = seen_at - ?1, \
-            held_until = held_until - ?1, task_expires_at = task_expires_at - ?1, deadline = max(0, deadline - ?1), \
-            warnings = (SELECT json_group_array(json_set(value, '$.at', value ->> 'at' - ?1)) \
-                FROM json_each(warnings))";
-        rusqlite::Connection::open(self.journal()).unwrap().execute(statement, [seconds * 1_000_000]).unwrap();
+    pub(crate) fn pass_seconds(&self, seconds: u64) {
+        self.pass(Duration::from_secs(seconds));
     }
 
-    /// Lets every call have been requested this long ago, and changes none of its other times.
-    pub(crate) fn set_age_of_calls(&self, seconds: i64) {
-        let now = i64::try_from(UNIX_EPOCH.elapsed().unwrap().as_micros()).unwrap();
-        let statement = "UPDATE calls SET requested_at = ?1 WHERE requested_at < ?2";
-        let journal = rusqlite::Connection::open(self.journal()).unwrap();
-        journal.execute(statement, [now - seconds * 1_000_000, now]).unwrap();
+    /// Advances the clock. A message that no guard has handled yet may count as later, so call [`Guard::sync`] first.
+    pub(crate) fn pass(&self, duration: Duration) {
+        let clock = self.lock_clock();
+        let mut bytes = [0; 8];
+        clock.read_exact_at(&mut bytes, 0).unwrap();
+        let time = i64::from_le_bytes(bytes) + i64::try_from(duration.as_micros()).unwrap();
+        clock.write_all_at(&time.to_le_bytes(), 0).unwrap();
+    }
+
+    pub(crate) fn set_time(&self, unix_micros: i64) {
+        self.lock_clock().write_all_at(&unix_micros.to_le_bytes(), 0).unwrap();
+    }
+
+    fn lock_clock(&self) -> File {
+        let clock = File::options().read(true).write(true).open(self.clock_path()).unwrap();
+        clock.lock().unwrap();
+        clock
+    }
+
+    fn clock_path(&self) -> PathBuf {
+        self.journal().with_file_name("guard.db-test-clock")
     }
 
     /// Waits until every call in the journal meets an SQL condition.
     pub(crate) fn wait_until(&self, condition: &str) {
-        let journal = rusqlite::Connection::open(self.journal()).unwrap();
+        let journal = self.open_journal();
         let began = Instant::now();
         while journal.prepare(&format!("SELECT 1 FROM calls WHERE NOT ({condition})")).unwrap().exists([]).unwrap() {
             assert!(began.elapsed() < TIMEOUT, "a call never had {condition}");
@@ -113,16 +144,6 @@ impl Setup {
     /// Waits until the journal shows that the client of every call has given up or left.
     pub(crate) fn wait_until_no_client_waits(&self) {
         self.wait_until("deadline = 0");
-    }
-
-    /// Waits until every client timeout in the journal has expired.
-    pub(crate) fn wait_until_deadlines_pass(&self) {
-        let journal = rusqlite::Connection::open(self.journal()).unwrap();
-        let last_micros: i64 = journal.query_row("SELECT max(deadline) FROM calls", [], |row| row.get(0)).unwrap();
-        let last = UNIX_EPOCH + Duration::from_micros(last_micros.cast_unsigned());
-        while let Ok(left) = last.duration_since(SystemTime::now()) {
-            thread::sleep(left);
-        }
     }
 
     /// The exit status, standard output and standard error of a command.
@@ -239,6 +260,15 @@ impl Guard {
         self.server_sends(&json!({ "jsonrpc": "2.0", "id": request["id"], "result": result }));
     }
 
+    /// Waits until the guard has handled the client's messages so far, and has recorded its replies so far. Asserts
+    /// that the server has received nothing meanwhile.
+    #[track_caller]
+    pub(crate) fn sync(&mut self) {
+        self.client_sends(r#"{"method":"marker"}"#);
+        let message = self.server_receives();
+        assert_eq!(message["method"], "marker", "the server received {message}");
+    }
+
     /// Asserts that neither side has received anything. The guard handles messages in order, so a ping shows that.
     #[track_caller]
     pub(crate) fn assert_quiet(&mut self) {
@@ -266,6 +296,7 @@ impl Guard {
         let (id, request) = self.forwarded(tool, arguments);
         self.respond(&request, result);
         assert_eq!(self.client_receives(), json!({ "jsonrpc": "2.0", "id": id, "result": result }));
+        self.sync();
         request["params"]["arguments"].clone()
     }
 
@@ -279,7 +310,9 @@ impl Guard {
     pub(crate) fn exchange(&mut self, method: &str, params: &Value, result: &Value) -> Value {
         let id = self.request(method, params);
         self.respond(&self.server_receives(), result);
-        self.result_of(id)
+        let received = self.result_of(id);
+        self.sync();
+        received
     }
 
     /// Makes a call, and returns whether it reaches the server at once.
@@ -308,9 +341,19 @@ impl Guard {
     #[track_caller]
     pub(crate) fn intercepted(&mut self, tool: &str, arguments: &Value) -> Value {
         let id = self.call(tool, arguments);
-        self.client_sends(r#"{"method":"marker"}"#);
-        assert_eq!(self.server_receives()["method"], "marker", "the call was sent");
+        self.sync();
         self.result_of(id)
+    }
+
+    /// The same for a call that must first wait in vain for the end of a running call.
+    #[track_caller]
+    pub(crate) fn intercepted_after_wait(&mut self, setup: &Setup, tool: &str, arguments: &Value) -> Value {
+        let id = self.call(tool, arguments);
+        self.assert_quiet();
+        setup.pass(WAIT_FOR_RUNNING_CALL);
+        let result = self.result_of(id);
+        self.sync();
+        result
     }
 
     #[track_caller]
@@ -375,6 +418,9 @@ pub(crate) fn tools() -> Value {
         { "name": "get_job", "inputSchema": plain },
         { "name": "get_page", "inputSchema": plain, "annotations": { "idempotentHint": true } },
         { "name": "list_item", "inputSchema": plain, "annotations": { "readOnlyHint": false } },
+        { "name": "list_car", "inputSchema": plain, "annotations": { "destructiveHint": true } },
+        { "name": "list_cars", "inputSchema": plain, "annotations": { "destructiveHint": false } },
+        { "name": "peek", "inputSchema": plain, "annotations": { "readOnlyHint": true, "destructiveHint": true } },
         { "name": "read", "inputSchema": plain, "annotations": { "readOnlyHint": true } },
         { "name": "set", "inputSchema": plain, "annotations": { "idempotentHint": true } },
     ] })

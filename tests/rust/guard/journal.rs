@@ -8,7 +8,7 @@ use std::process::Command;
 use rusqlite::Connection;
 use serde_json::json;
 
-use crate::guard::harness::{Guard, ONCE, REPEATED, SHORT, Setup, assert_error, assert_replay, failure, mail, success};
+use crate::guard::harness::{Guard, ONCE, REPEATED, Setup, assert_error, assert_replay, failure, mail, success};
 use crate::support;
 
 /// Leaves a closed journal with one unknown call.
@@ -55,11 +55,11 @@ fn an_unusable_journal_refuses_writes_passes_reads_and_stays_unchanged() {
 
 #[test]
 fn a_locked_journal_refuses_writes_and_loses_no_result() {
-    let setup = Setup::new();
-    let mut guard = setup.start(&[]);
+    let setup = Setup::with_system_clock();
+    let mut guard = setup.start(&["--client-timeout", "1h"]);
     let (id, awaited) = guard.forwarded("order", &mail("hi"));
     let unseen = guard.times_out("send", &mail("hi"));
-    let other = Connection::open(setup.journal()).unwrap();
+    let other = setup.open_journal();
     other.execute_batch("BEGIN IMMEDIATE").unwrap();
     guard.respond(&awaited, &success("ordered"));
     assert_eq!(guard.result_of(id), success("ordered"));
@@ -69,6 +69,8 @@ fn a_locked_journal_refuses_writes_and_loses_no_result() {
     drop(other);
     // The order ended after this call was sent, so its result is shown and not replayed.
     assert_error(&guard.intercepted("send", &mail("hi")), &["succeeded", r#"data: "sent""#]);
+    // The list would wait only 5 s for a transaction of the guard.
+    guard.close();
     assert_eq!(setup.unresolved().len(), 0);
 }
 
@@ -105,8 +107,7 @@ fn only_calls_with_a_known_outcome_expire() {
     let mut guard = setup.start(&["--identity", "order=to"]);
     guard.completes("order", &mail("hi"), &success("ordered"));
     guard.close();
-    let eight_days_pass = "UPDATE calls SET expires_at = expires_at - 8 * 86400 * 1000000";
-    Connection::open(setup.journal()).unwrap().execute_batch(eight_days_pass).unwrap();
+    setup.pass_minutes(8 * 24 * 60);
     let mut guard = setup.start(&["--identity", "order=to"]);
     guard.completes("order", &mail("hi"), &success("ordered"));
     assert_error(&guard.intercepted("send", &mail("hi")), &["unknown: escalate"]);
@@ -163,13 +164,13 @@ fn with_fixture(name: &str) -> Setup {
     fs::copy(support::data("journals").join(name), setup.journal()).unwrap();
     // The retention has ended since the fixture was written.
     let postpone = "UPDATE calls SET expires_at = 1 << 62 WHERE expires_at IS NOT NULL";
-    Connection::open(setup.journal()).unwrap().execute_batch(postpone).unwrap();
+    setup.open_journal().execute_batch(postpone).unwrap();
     setup
 }
 
 /// The first column of each row.
 fn query(setup: &Setup, statement: &str) -> Vec<String> {
-    let connection = Connection::open(setup.journal()).unwrap();
+    let connection = setup.open_journal();
     let mut statement = connection.prepare(statement).unwrap();
     statement.query_map([], |row| row.get(0)).unwrap().map(Result::unwrap).collect()
 }
@@ -249,7 +250,7 @@ fn a_version_3_journal_is_upgraded_whole() {
     let setup = with_fixture("journal-761dcb7d.db");
     // Only its missing environment may keep the last result from being replayed.
     let postpone = "UPDATE calls SET replay_until = 1 << 62 WHERE replay_until IS NOT NULL";
-    assert_eq!(Connection::open(setup.journal()).unwrap().execute(postpone, []), Ok(1));
+    assert_eq!(setup.open_journal().execute(postpone, []), Ok(1));
     let before = query(&setup, CALLS);
     assert_eq!(query(&setup, "SELECT DISTINCT state FROM calls").len(), 12);
     let listed: Vec<_> = setup.unresolved().iter().map(|call| format!("{} {}", call["id"], call["state"])).collect();
@@ -286,7 +287,7 @@ fn a_version_4_journal_is_upgraded_whole() {
         was_shown, warnings, relevant_until, expires_at, arguments, response) FROM calls";
     let setup = with_fixture("journal-fc4156b8.db");
     let postpone = "UPDATE calls SET replay_until = 1 << 62 WHERE replay_until IS NOT NULL";
-    assert_eq!(Connection::open(setup.journal()).unwrap().execute(postpone, []), Ok(1));
+    assert_eq!(setup.open_journal().execute(postpone, []), Ok(1));
     let before = query(&setup, CALLS);
     assert_eq!(query(&setup, "SELECT DISTINCT state FROM calls").len(), 13);
     let listed: Vec<_> = setup.unresolved().iter().map(|call| call["id"].clone()).collect();
@@ -294,9 +295,7 @@ fn a_version_4_journal_is_upgraded_whole() {
     assert_eq!(query(&setup, CALLS), before);
     assert_eq!(query(&setup, FORMAT), query(&with_unknown_call(), FORMAT));
 
-    let mut program = setup.program();
-    program.current_dir("/").env_clear().env("PATH", "/usr/bin:/bin").arg("--journal").arg(setup.journal());
-    let mut guard = Guard::spawn(program, &["--identity", "order=to"], "server").listed();
+    let mut guard = start_like_fixture(&setup, &["--identity", "order=to"], "server");
     assert_replay(&guard.intercepted("send", &mail("unseen")), "sent");
     assert_replay(&guard.intercepted("order", &mail("reworded")), "ordered");
     for text in ["ambiguous", "running", "task"] {
@@ -323,12 +322,7 @@ fn the_calls_of_the_last_version_4_release_hold_back_their_repeats() {
     assert_eq!(query(&setup, INDEXES), query(&with_unknown_call(), INDEXES));
     // These two have caused their warning, so calls with other arguments no longer load them.
     assert_eq!(query(&setup, "SELECT '' || id FROM calls WHERE others_until < started_at + 60000000"), ["1", "3"]);
-    let start = |server| {
-        let mut program = setup.program();
-        program.current_dir("/").env_clear().env("PATH", "/usr/bin:/bin").arg("--journal").arg(setup.journal());
-        Guard::spawn(program, &[], server).listed()
-    };
-    let [mut same, mut next_release] = [start("server"), start("next release")];
+    let [mut same, mut next_release] = ["server", "next release"].map(|server| start_like_fixture(&setup, &[], server));
 
     assert_error(&same.intercepted("send", &mail("ambiguous")), &["unknown: escalate"]);
     for _ in 0..2 {
@@ -343,20 +337,20 @@ fn the_calls_of_the_last_version_4_release_hold_back_their_repeats() {
     }
 }
 
-/// Moves every time in the journal forward, so that its last call has just started.
-fn make_recent(setup: &Setup) {
-    let journal = Connection::open(setup.journal()).unwrap();
-    let age = "SELECT unixepoch() * 1000000 - max(started_at) - 5000000 FROM calls";
-    let age_micros: i64 = journal.query_row(age, [], |row| row.get(0)).unwrap();
-    for column in
-        query(setup, "SELECT name FROM pragma_table_info('calls') WHERE name GLOB '*_at' OR name GLOB '*_until'")
-    {
-        let shift = format!("UPDATE calls SET {column} = {column} + ? WHERE {column} BETWEEN 1e15 AND 4e15");
-        journal.execute(&shift, [age_micros]).unwrap();
-    }
-    let shift = "UPDATE calls SET warnings = \
-        (SELECT json_group_array(json_set(value, '$.at', value ->> 'at' + ?)) FROM json_each(warnings))";
-    journal.execute(shift, [age_micros]).unwrap();
+/// The fixture as it was written, at a time 5 s after the start of its last call.
+fn with_recent_fixture(name: &str) -> Setup {
+    let setup = Setup::new();
+    fs::copy(support::data("journals").join(name), setup.journal()).unwrap();
+    setup.set_time(setup.open_journal().query_row("SELECT max(started_at) FROM calls", [], |row| row.get(0)).unwrap());
+    setup.pass_seconds(5);
+    setup
+}
+
+/// A guard in the directory and the environment in which the later fixtures were written.
+fn start_like_fixture(setup: &Setup, options: &[&str], server: &str) -> Guard {
+    let mut program = setup.program();
+    program.current_dir("/").env_clear().env("PATH", "/usr/bin:/bin").arg("--journal").arg(setup.journal());
+    Guard::spawn(program, options, server).listed()
 }
 
 /// Release 0.2.0 wrote the fixture in the directory `/` with only the variable `PATH`, and was then killed. It had given
@@ -364,12 +358,9 @@ fn make_recent(setup: &Setup) {
 #[test]
 fn a_version_5_journal_keeps_its_format_and_its_warnings() {
     const SCHEMA: &str = "SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL UNION ALL SELECT '' || user_version FROM pragma_user_version";
-    let setup = with_fixture("journal-a3f025d90.db");
-    make_recent(&setup);
+    let setup = with_recent_fixture("journal-a3f025d90.db");
     let schema = query(&setup, SCHEMA);
-    let mut program = setup.program();
-    program.current_dir("/").env_clear().env("PATH", "/usr/bin:/bin").arg("--journal").arg(setup.journal());
-    let mut guard = Guard::spawn(program, &[], "server").listed();
+    let mut guard = start_like_fixture(&setup, &[], "server");
 
     assert_error(&guard.intercepted("log", &mail("ambiguous")), &["unknown: escalate"]);
     assert_error(&guard.intercepted("send", &mail("hidden")), &["hides its cause", REPEATED]);
@@ -379,30 +370,32 @@ fn a_version_5_journal_keeps_its_format_and_its_warnings() {
     // A name that reads needs no more than the one warning that it has had.
     guard.completes("build", &mail("hidden"), &success("built"));
 
-    // A guard of 0.2.0 can go on using the journal.
     assert_eq!(query(&setup, SCHEMA), schema);
 }
 
-/// A guard of 0.2.0 knows only these members of a warning, and drops the others when it saves a record.
+/// Release 0.2.1 wrote the fixture in the directory `/` with only the variable `PATH`, and was then killed. It added the
+/// short warning, the count of withheld repeats, and the hold on a copy's retry. Never regenerate it.
 #[test]
-fn a_guard_of_0_2_0_takes_a_short_warning_for_a_repeated_one() {
-    const MEMBERS: &str = "SELECT json_array(json_type(value, '$.process'), json_type(value, '$.directory'), \
-        value -> 'is_repeat', value -> 'is_foreign', value -> 'awaits_other_call', json_type(value, '$.at')) \
-        FROM calls, json_each(warnings)";
-    const SAVE: &str = "UPDATE calls SET warnings = (SELECT json_group_array( \
-        json_remove(value, '$.is_short', '$.is_to_copy', '$.withheld_repeats')) FROM json_each(warnings))";
-    let setup = Setup::new();
-    let mut guard = setup.start(&[]);
-    guard.completes("send", &mail("hi"), &failure("Error: Function failed."));
-    assert_error(&guard.intercepted("send", &mail("hi")), &[SHORT]);
-    guard.assert_quiet();
-    assert_eq!(query(&setup, MEMBERS), [r#"["integer","integer",true,false,true,"integer"]"#]);
+fn the_short_warnings_and_the_copies_of_a_released_journal_go_on_where_they_stopped() {
+    const CALLS: &str = "SELECT json_array(id, tool, state, arguments, response, warnings, expires_at) FROM calls";
+    let setup = with_recent_fixture("journal-53ded694e.db");
+    let before = query(&setup, CALLS);
+    assert_eq!(before.len(), 5);
+    let listed: Vec<_> = setup.unresolved().iter().map(|call| call["id"].clone()).collect();
+    assert_eq!(listed, ["1"]);
+    let mut guard = start_like_fixture(&setup, &[], "server");
+    assert_eq!(query(&setup, CALLS), before);
+    assert_eq!(query(&setup, FORMAT), query(&with_unknown_call(), FORMAT));
 
-    Connection::open(setup.journal()).unwrap().execute(SAVE, []).unwrap();
-
-    assert_error(&guard.intercepted("send", &mail("hi")), &[REPEATED]);
-    guard.reads();
-    assert!(guard.forwards("send", &mail("hi")));
+    assert_error(&guard.intercepted("log", &mail("ambiguous")), &["unknown: escalate", "502 Bad Gateway"]);
+    assert_error(&guard.intercepted("export", &mail("copied")), &["exported", "same moment", "At most 1 more"]);
+    // The short warning has withheld one repeat of the first call, and two of the second.
+    assert_error(&guard.intercepted("send", &mail("vague")), &["Function failed", ONCE]);
+    guard.completes("pay", &json!({ "amount": 5 }), &success("paid"));
+    // That different call releases the retry of a copy only 10 s after its warning.
+    assert_error(&guard.intercepted("order", &mail("copied")), &["ordered", REPEATED, "in the first 10 s"]);
+    setup.pass_seconds(10);
+    assert!(guard.forwards("order", &mail("copied")));
 }
 
 /// Release 6a7b9910 wrote the fixture in the directory `/` with only the variable `PATH`. The result of its one call
@@ -411,14 +404,12 @@ fn a_guard_of_0_2_0_takes_a_short_warning_for_a_repeated_one() {
 fn a_disputed_call_in_a_released_journal_withholds_its_repeat_once() {
     let setup = with_fixture("journal-6a7b9910.db");
     let postpone = "UPDATE calls SET held_until = 1 << 62, relevant_until = 1 << 62, replay_until = 1 << 62";
-    assert_eq!(Connection::open(setup.journal()).unwrap().execute(postpone, []), Ok(1));
+    assert_eq!(setup.open_journal().execute(postpone, []), Ok(1));
     assert_eq!(setup.unresolved(), [] as [serde_json::Value; 0]);
     assert_eq!(query(&setup, "SELECT state FROM calls"), ["disputed"]);
     assert_eq!(query(&setup, FORMAT), query(&with_unknown_call(), FORMAT));
 
-    let mut program = setup.program();
-    program.current_dir("/").env_clear().env("PATH", "/usr/bin:/bin").arg("--journal").arg(setup.journal());
-    let mut guard = Guard::spawn(program, &[], "server").listed();
+    let mut guard = start_like_fixture(&setup, &[], "server");
     assert_error(&guard.intercepted("file", &mail("disputed")), &["succeeded", "may have seen an error", "filed"]);
     assert!(guard.forwards("file", &mail("disputed")));
 }
@@ -456,10 +447,7 @@ fn an_expired_call_leaves_no_trace_while_the_guard_runs() {
     let mut guard = setup.start(&[]);
     guard.completes("send", &mail("secret"), &success("sent"));
     guard.assert_quiet();
-    Connection::open(setup.journal())
-        .unwrap()
-        .execute_batch("PRAGMA secure_delete = ON; UPDATE calls SET expires_at = 1")
-        .unwrap();
+    setup.pass_seconds(11);
     setup.unresolved();
     for name in ["guard.db", "guard.db-wal"] {
         let bytes = fs::read(setup.journal().with_file_name(name)).unwrap();

@@ -1,6 +1,5 @@
 //! An old result never answers a call that may be meant as a new write, as in "set on, set off, set on".
 
-use rusqlite::Connection;
 use serde_json::json;
 
 use crate::guard::harness::{Guard, ONCE, REPEATED, Setup, assert_error, assert_replay, failure, mail, success};
@@ -78,9 +77,9 @@ fn a_read_or_a_write_to_another_server_does_not() {
 
 #[test]
 fn a_write_while_the_journal_is_locked_still_ends_the_replay() {
-    let setup = Setup::new();
-    let mut guard = with_unseen_success(&setup, &[]);
-    let other = Connection::open(setup.journal()).unwrap();
+    let setup = Setup::with_system_clock();
+    let mut guard = with_unseen_success(&setup, &["--client-timeout", "1h"]);
+    let other = setup.open_journal();
     other.execute_batch("BEGIN IMMEDIATE").unwrap();
     guard.completes("set", &json!({}), &success("is off"));
     drop(other);
@@ -175,7 +174,8 @@ fn a_result_that_a_warning_has_shown_is_not_replayed() {
 #[test]
 fn a_running_call_is_joined_at_any_age() {
     let setup = Setup::new();
-    let mut guard = setup.start(&[]);
+    // With the default timeout, the response would be overdue.
+    let mut guard = setup.start(&["--client-timeout", "1h"]);
     let request = guard.times_out("send", &mail("on"));
     setup.pass_minutes(60);
     let retry = guard.call("send", &mail("on"));

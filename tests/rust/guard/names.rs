@@ -15,6 +15,10 @@ const UNCLEAR: &str = "export";
 const ANY_SQL: &str = "query";
 /// Its name reads, but it has `readOnlyHint: false`.
 const SAYS_IT_WRITES: &str = "list_item";
+/// Its name reads, but it has `destructiveHint: true`.
+const SAYS_IT_DESTROYS: &str = "list_car";
+/// Its name reads, and it has `destructiveHint: false`.
+const SAYS_IT_DESTROYS_NOTHING: &str = "list_cars";
 
 const VAGUE: &str = "Error: Function failed.";
 const UNKNOWN: &str = "502 Bad Gateway";
@@ -45,10 +49,8 @@ fn sdk_cancellation(guard: &mut Guard, tool: &str) {
 }
 
 /// Makes a call and this many copies, and returns what the copies get.
-fn call_with_copies(setup: &Setup, guard: &mut Guard, tool: &str, count: usize) -> Vec<Value> {
+fn call_with_copies(guard: &mut Guard, tool: &str, count: usize) -> Vec<Value> {
     let (first, request) = guard.forwarded(tool, &mail("hi"));
-    // A slow machine could take over a second, so the first call is dated in the future.
-    setup.set_age_of_calls(-100);
     let copies: Vec<u64> = (0..count).map(|_| guard.call(tool, &mail("hi"))).collect();
     guard.assert_quiet();
 
@@ -68,7 +70,7 @@ fn started(options: &[&str]) -> (Setup, Guard) {
 #[test]
 fn a_hidden_cause_or_an_sdks_cancellation_stops_a_loop_unless_the_name_reads() {
     for leave_in_doubt in [hidden_cause, sdk_cancellation] {
-        for tool in [CREATES, TAKES, UNCLEAR, ANY_SQL, SAYS_IT_WRITES, READS, BUILDS] {
+        for tool in [CREATES, TAKES, UNCLEAR, ANY_SQL, SAYS_IT_WRITES, SAYS_IT_DESTROYS, READS, BUILDS] {
             let (_setup, mut guard) = started(&[]);
 
             leave_in_doubt(&mut guard, tool);
@@ -117,9 +119,9 @@ fn a_vague_error_withholds_a_creation_twice_and_any_other_call_once() {
 
 #[test]
 fn the_short_warning_says_how_many_warnings_may_follow() {
-    let (setup, mut guard) = started(&[]);
+    let (_setup, mut guard) = started(&[]);
 
-    let results = call_with_copies(&setup, &mut guard, UNCLEAR, 1);
+    let results = call_with_copies(&mut guard, UNCLEAR, 1);
 
     assert_error(&results[0], &[SHORT, "At most 2 more warnings follow"]);
     assert_error(&guard.intercepted(UNCLEAR, &mail("hi")), &["At most 1 more warning follows"]);
@@ -142,13 +144,28 @@ fn a_short_warning_that_has_ended_withholds_no_later_call() {
 
 #[test]
 fn only_a_name_that_reads_makes_a_vague_error_ordinary() {
-    for (tool, is_rewording_sent) in [(BUILDS, true), (SAYS_IT_WRITES, false), (UNCLEAR, false)] {
+    for (tool, is_rewording_sent) in [
+        (BUILDS, true),
+        (SAYS_IT_DESTROYS_NOTHING, true),
+        (SAYS_IT_WRITES, false),
+        (SAYS_IT_DESTROYS, false),
+        (UNCLEAR, false),
+    ] {
         let (_setup, mut guard) = started(&[]);
 
         vague_error(&mut guard, tool);
 
         assert_eq!(guard.forwards(tool, &mail("other")), is_rewording_sent, "{tool}");
     }
+}
+
+#[test]
+fn a_tool_that_is_read_only_is_not_guarded_even_if_it_claims_to_be_destructive() {
+    let (_setup, mut guard) = started(&[]);
+
+    hidden_cause(&mut guard, "peek");
+
+    assert_eq!(withheld_attempts(&mut guard, "peek"), 0);
 }
 
 #[test]
@@ -175,9 +192,9 @@ fn the_retry_of_a_copy_is_withheld_according_to_the_name() {
     for (tool, words, expected) in
         [(CREATES, REPEATED, STOPPED), (UNCLEAR, SHORT, 2), (SAYS_IT_WRITES, SHORT, 2), (TAKES, ONCE, 0)]
     {
-        let (setup, mut guard) = started(&[]);
+        let (_setup, mut guard) = started(&[]);
 
-        for result in call_with_copies(&setup, &mut guard, tool, 2) {
+        for result in call_with_copies(&mut guard, tool, 2) {
             assert_error(&result, &["at the same moment", "item 1", words]);
         }
 
@@ -187,9 +204,9 @@ fn the_retry_of_a_copy_is_withheld_according_to_the_name() {
 
 #[test]
 fn pollers_that_collide_share_a_result_and_are_never_warned() {
-    let (setup, mut guard) = started(&[]);
+    let (_setup, mut guard) = started(&[]);
 
-    let results = call_with_copies(&setup, &mut guard, READS, 1);
+    let results = call_with_copies(&mut guard, READS, 1);
 
     assert_replay(&results[0], "item 1");
     assert!(guard.forwards(READS, &mail("hi")));
@@ -199,7 +216,7 @@ fn pollers_that_collide_share_a_result_and_are_never_warned() {
 fn other_traffic_releases_the_retry_of_a_copy_only_after_ten_seconds() {
     for tool in [CREATES, UNCLEAR] {
         let (setup, mut guard) = started(&[]);
-        call_with_copies(&setup, &mut guard, tool, 1);
+        call_with_copies(&mut guard, tool, 1);
         guard.completes(BUILDS, &mail("hi"), &success("built"));
 
         assert!(!guard.forwards(tool, &mail("hi")), "{tool}");
@@ -265,9 +282,9 @@ fn no_name_lets_a_repeat_pass_an_unknown_call() {
 fn with_strict_or_an_identity_every_name_counts_as_creating() {
     for tool in [TAKES, READS, UNCLEAR] {
         for options in [&["--strict"][..], &["--identity", &format!("{tool}=id")]] {
-            let (setup, mut guard) = started(options);
+            let (_setup, mut guard) = started(options);
 
-            let results = call_with_copies(&setup, &mut guard, tool, 1);
+            let results = call_with_copies(&mut guard, tool, 1);
 
             assert_error(&results[0], &[REPEATED]);
             assert_eq!(withheld_attempts(&mut guard, tool), STOPPED, "{options:?}");

@@ -1,8 +1,9 @@
-//! A release may change the server's command, which makes it another server in the journal.
+//! A client may fail over to another server. A release may also change the server's command, which makes it another
+//! server in the journal.
 
 use serde_json::json;
 
-use super::harness::{Guard, REPEATED, Setup, assert_error, failure, mail, success};
+use super::harness::{Guard, ONCE, REPEATED, Setup, assert_error, assert_replay, failure, mail, success};
 
 const SECRET: &str = "502 Bad Gateway for account 77";
 
@@ -97,7 +98,7 @@ fn the_old_server_still_refuses_the_repeat() {
 }
 
 #[test]
-fn no_other_call_of_another_server_holds_anything_back() {
+fn under_strict_no_other_call_of_another_server_holds_anything_back() {
     let setup = Setup::new();
     let mut old = setup.start(&[]);
     old.completes("order", &mail("unknown"), &failure(SECRET));
@@ -113,4 +114,145 @@ fn no_other_call_of_another_server_holds_anything_back() {
         new.completes(tool, &mail(text), &success("done"));
     }
     assert!(new.forwards("log", &mail("hidden")));
+}
+
+const HIDDEN_CAUSE: &str = "Error executing tool send";
+const VAGUE: &str = "Error: Function failed.";
+
+/// How the call `send` with the text "hi" ends on the first server.
+#[derive(Clone, Copy, Debug)]
+enum Ending {
+    StillAwaited,
+    StillRunningAfterTimeout,
+    Stopped,
+    SucceededAfterTimeout,
+    FailedAfterTimeout(&'static str),
+    Succeeded,
+    Failed(&'static str),
+}
+
+impl Ending {
+    fn bring_about(self, guard: &mut Guard) {
+        let arguments = mail("hi");
+        match self {
+            Self::StillAwaited => _ = guard.forwarded("send", &arguments),
+            Self::StillRunningAfterTimeout => _ = guard.times_out("send", &arguments),
+            Self::Stopped => {
+                let (id, _) = guard.forwarded("send", &arguments);
+                guard.cancel_because(id, "AbortError");
+                guard.server_receives();
+            }
+            Self::SucceededAfterTimeout => {
+                let request = guard.times_out("send", &arguments);
+                guard.respond(&request, &success("sent for account 77"));
+            }
+            Self::FailedAfterTimeout(error) => {
+                let request = guard.times_out("send", &arguments);
+                guard.respond(&request, &failure(error));
+            }
+            Self::Succeeded => _ = guard.completes("send", &arguments, &success("sent")),
+            Self::Failed(error) => _ = guard.completes("send", &arguments, &failure(error)),
+        }
+        guard.assert_quiet();
+    }
+}
+
+/// How often the call is withheld before it is sent, up to 3.
+fn warnings_until_sent(guard: &mut Guard, tool: &str) -> usize {
+    (0..3).take_while(|_| !guard.forwards(tool, &mail("hi"))).count()
+}
+
+#[test]
+fn a_missed_result_or_an_exited_guards_unclear_error_costs_another_server_one_warning() {
+    struct Case {
+        ending: Ending,
+        has_exited: bool,
+        warnings: usize,
+    }
+    for Case { ending, has_exited, warnings } in [
+        Case { ending: Ending::StillRunningAfterTimeout, has_exited: false, warnings: 1 },
+        Case { ending: Ending::Stopped, has_exited: false, warnings: 1 },
+        Case { ending: Ending::SucceededAfterTimeout, has_exited: false, warnings: 1 },
+        Case { ending: Ending::SucceededAfterTimeout, has_exited: true, warnings: 1 },
+        Case { ending: Ending::FailedAfterTimeout("disk full"), has_exited: false, warnings: 1 },
+        Case { ending: Ending::FailedAfterTimeout(HIDDEN_CAUSE), has_exited: false, warnings: 1 },
+        Case { ending: Ending::Failed(HIDDEN_CAUSE), has_exited: true, warnings: 1 },
+        Case { ending: Ending::Failed(VAGUE), has_exited: true, warnings: 1 },
+        Case { ending: Ending::Failed(HIDDEN_CAUSE), has_exited: false, warnings: 0 },
+        Case { ending: Ending::Failed(VAGUE), has_exited: false, warnings: 0 },
+        Case { ending: Ending::Failed("disk full"), has_exited: true, warnings: 0 },
+        Case { ending: Ending::FailedAfterTimeout("Input validation error: no"), has_exited: false, warnings: 0 },
+        Case { ending: Ending::Succeeded, has_exited: true, warnings: 0 },
+        Case { ending: Ending::StillAwaited, has_exited: false, warnings: 0 },
+    ] {
+        let setup = Setup::new();
+        let mut first = setup.start(&[]);
+        ending.bring_about(&mut first);
+        if has_exited {
+            first.kill();
+        }
+
+        let mut second = setup.start_server("second", &[]);
+
+        assert_eq!(warnings_until_sent(&mut second, "send"), warnings, "{ending:?}, exited: {has_exited}");
+    }
+}
+
+#[test]
+fn the_warning_after_a_failover_quotes_nothing_and_leaves_the_result_to_the_first_server() {
+    let setup = Setup::new();
+    let mut first = setup.start_in("release 1", &[]);
+    Ending::SucceededAfterTimeout.bring_about(&mut first);
+    let mut second = setup.start_server("second", &[]);
+
+    second.completes("send", &mail("another text"), &success("sent"));
+    let warning = second.intercepted("send", &mail("hi"));
+
+    assert_error(&warning, &["a server with another command", ONCE]);
+    assert!(!warning.to_string().contains("account 77"), "{warning}");
+    assert_replay(&first.intercepted("send", &mail("hi")), "sent for account 77");
+}
+
+#[test]
+fn a_failover_is_suspected_for_ten_minutes_after_the_reply_or_the_clients_timeout() {
+    for (ending, suspected_seconds) in [(Ending::Failed(HIDDEN_CAUSE), 600), (Ending::SucceededAfterTimeout, 659)] {
+        for (seconds, warnings) in [(suspected_seconds - 1, 1), (suspected_seconds, 0)] {
+            let setup = Setup::new();
+            let mut first = setup.start(&[]);
+            ending.bring_about(&mut first);
+            first.kill();
+
+            setup.pass_seconds(seconds);
+
+            let mut second = setup.start_server("second", &[]);
+            assert_eq!(warnings_until_sent(&mut second, "send"), warnings, "{ending:?}, {seconds} s");
+        }
+    }
+}
+
+#[test]
+fn a_client_that_has_the_repeated_warning_from_one_server_may_use_another() {
+    let setup = Setup::new();
+    let mut first = setup.start(&[]);
+    Ending::Failed(HIDDEN_CAUSE).bring_about(&mut first);
+    assert_error(&first.intercepted("send", &mail("hi")), &[REPEATED]);
+
+    first.kill();
+
+    assert_eq!(warnings_until_sent(&mut setup.start_server("second", &[]), "send"), 0);
+}
+
+#[test]
+fn a_read_or_a_resolved_call_costs_another_server_no_warning() {
+    let setup = Setup::new();
+    let mut first = setup.start(&[]);
+    first.times_out("send", &mail("hi"));
+    setup.resolve("--applied");
+    first.times_out("get_job", &mail("hi"));
+
+    let mut second = setup.start_server("second", &[]);
+
+    for tool in ["get_job", "send"] {
+        assert_eq!(warnings_until_sent(&mut second, tool), 0, "{tool}");
+    }
 }

@@ -155,13 +155,13 @@ fn a_reused_request_id_does_not_take_the_result_of_a_write() {
 #[test]
 fn limits_refuse_a_call_and_leave_the_guard_running() {
     let setup = Setup::new();
-    let mut guard = setup.start(&["--client-timeout", "1h"]);
+    let mut guard = setup.start(&[]);
     let huge = "x".repeat(16 * 1024 * 1024);
     guard.client_sends(&format!(r#"{{"id":"huge","method":"tools/call","params":{{"name":"send","text":"{huge}"}}}}"#));
     assert!(guard.client_line().contains("more than 16777216 bytes"));
     let (id, request) = guard.forwarded("order", &mail("hi"));
     guard.server_sends(&format!(r#"{{"id":{},"result":{{"text":"{huge}"}}}}"#, request["id"]));
-    assert_error(&guard.result_of(id), &["unknown: escalate"]);
+    assert_error(&guard.result_of(id), &["unknown: escalate", "because it has more than 16777216 bytes"]);
 
     for number in 0..256 {
         guard.call("send", &mail(&number.to_string()));

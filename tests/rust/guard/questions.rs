@@ -1,6 +1,5 @@
 //! Asking the person in the client, and telling them on standard error.
 
-use std::thread;
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -126,7 +125,7 @@ fn a_retry_is_asked_again_even_if_the_client_never_cancels() {
     let (_, dropped) = ask(&mut guard, "hi");
     // The guard notes the time after it has written the question, and then shares it for half of the timeout.
     guard.assert_quiet();
-    thread::sleep(Duration::from_millis(600));
+    setup.pass(Duration::from_millis(600));
     guard.call("send", &mail("hi"));
     assert_withdrawn(&guard, &dropped);
     assert_eq!(guard.client_receives()["method"], "elicitation/create");

@@ -272,7 +272,7 @@ fn a_read_after_a_success_does_not_write_to_the_journal() {
     let mut guard = setup.start(&[]);
     guard.completes("send", &mail("hi"), &success("sent"));
     guard.assert_quiet();
-    let other = rusqlite::Connection::open(setup.journal()).unwrap();
+    let other = setup.open_journal();
     let changes = || other.query_row("PRAGMA data_version", [], |row| row.get::<_, i64>(0)).unwrap();
     let before = changes();
 

@@ -66,7 +66,7 @@ fn the_second_success_is_logged_after_the_record_has_expired() {
     setup.resolve("--not-applied");
     guard.completes("send", &mail("hi"), &success("sent 1"));
     guard.assert_quiet();
-    rusqlite::Connection::open(setup.journal()).unwrap().execute_batch("DELETE FROM calls").unwrap();
+    setup.open_journal().execute_batch("DELETE FROM calls").unwrap();
 
     guard.respond(&first, &success("sent 2"));
 
@@ -144,7 +144,7 @@ fn three_sends_under_a_trusted_key_log_nothing_after_the_record_has_expired() {
     let mut guard = setup.start(&["--trust-keys"]);
     let payment = json!({ "amount": 5 });
     let sends = [(); 3].map(|()| guard.times_out("pay", &payment));
-    rusqlite::Connection::open(setup.journal()).unwrap().execute_batch("DELETE FROM calls").unwrap();
+    setup.open_journal().execute_batch("DELETE FROM calls").unwrap();
 
     for send in &sends {
         guard.respond(send, &success("paid"));
@@ -165,7 +165,7 @@ fn a_send_after_an_early_finding_is_logged_even_under_a_trusted_key() {
     setup.resolve("--not-applied");
     guard.completes("pay", &payment, &success("paid"));
     guard.assert_quiet();
-    rusqlite::Connection::open(setup.journal()).unwrap().execute_batch("DELETE FROM calls").unwrap();
+    setup.open_journal().execute_batch("DELETE FROM calls").unwrap();
 
     guard.respond(&first, &success("paid"));
 

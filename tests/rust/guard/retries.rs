@@ -1,7 +1,6 @@
 //! Retries after timeouts, errors and crashes, and the options that change how they are handled.
 
 use std::net::Shutdown;
-use std::thread;
 use std::time::Duration;
 
 use serde_json::json;
@@ -60,7 +59,7 @@ fn a_client_that_never_cancels_has_given_up_after_its_timeout() {
     let setup = Setup::new();
     let mut guard = setup.start(&["--client-timeout", "5s"]);
     let (first, request) = guard.forwarded("send", &mail("hi"));
-    thread::sleep(Duration::from_secs(5));
+    setup.pass_seconds(5);
     let second = guard.call("send", &mail("hello"));
     guard.assert_quiet();
     guard.respond(&request, &success("sent 1"));
@@ -222,10 +221,10 @@ fn an_overdue_call_is_unknown_until_its_result_arrives() {
     let mut guard = setup.start(&["--client-timeout", "1s"]);
     // This client never cancels, so only its retry shows that it has stopped waiting.
     let (first, request) = guard.forwarded("send", &mail("hi"));
-    thread::sleep(Duration::from_millis(1_100));
+    setup.pass(Duration::from_millis(1_100));
     let second = guard.call("send", &mail("hi"));
     guard.assert_quiet();
-    thread::sleep(Duration::from_secs(10));
+    setup.pass_seconds(10);
     assert_error(&guard.intercepted("send", &mail("hi")), &[UNKNOWN]);
     guard.respond(&request, &success("sent 1"));
     for id in [first, second] {

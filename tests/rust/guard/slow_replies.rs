@@ -1,13 +1,13 @@
 //! Version 1 of the Python SDK times out without cancelling, and some frameworks make it do so after 5 s.
 
-use std::thread;
 use std::time::Duration;
 
 use serde_json::json;
 
 use super::harness::{Guard, ONCE, SHORT, Setup, assert_error, mail, success};
 
-/// The guard's limit is 4.5 s. A busy machine only makes a reply slower.
+// The guard's limit is 4.5 s.
+const QUICK: Duration = Duration::from_millis(4_400);
 const SLOW: Duration = Duration::from_millis(4_600);
 
 fn start(client_name: &str, options: &[&str]) -> (Guard, Setup) {
@@ -17,33 +17,27 @@ fn start(client_name: &str, options: &[&str]) -> (Guard, Setup) {
     (guard, setup)
 }
 
-/// Each guard gets a slow reply from its tool, and all wait together.
-fn complete_slowly<const N: usize>(mut guards: [(&mut Guard, &str); N]) {
-    let calls = guards.each_mut().map(|(guard, tool)| guard.forwarded(tool, &mail("hi")));
-    thread::sleep(SLOW);
-    for ((guard, _), (id, request)) in guards.into_iter().zip(calls) {
-        guard.respond(&request, &success("sent as m-7"));
-        assert_eq!(guard.result_of(id), success("sent as m-7"));
-    }
+fn complete_after(delay: Duration, setup: &Setup, guard: &mut Guard, tool: &str) {
+    let (id, request) = guard.forwarded(tool, &mail("hi"));
+    setup.pass(delay);
+    guard.respond(&request, &success("sent as m-7"));
+    assert_eq!(guard.result_of(id), success("sent as m-7"));
+}
+
+fn after_slow_call(client_name: &str, options: &[&str], tool: &str) -> (Guard, Setup) {
+    let (mut guard, setup) = start(client_name, options);
+    complete_after(SLOW, &setup, &mut guard, tool);
+    (guard, setup)
 }
 
 #[test]
 fn only_the_python_sdks_repeat_of_a_slow_call_gets_a_warning_and_only_the_first_time() {
-    let (mut python, _setup) = start("mcp", &[]);
-    let (mut strict, strict_setup) = start("mcp", &["--strict"]);
-    let (mut stated, _setup) = start("mcp", &["--client-timeout", "59s"]);
-    let (mut other, _setup) = start("mcp-inspector", &[]);
-    let (mut building, _setup) = start("mcp", &[]);
-    let (mut exporting, _setup) = start("mcp", &[]);
-
-    complete_slowly([
-        (&mut python, "send"),
-        (&mut strict, "send"),
-        (&mut stated, "send"),
-        (&mut other, "send"),
-        (&mut building, "build"),
-        (&mut exporting, "export"),
-    ]);
+    let (mut python, python_setup) = after_slow_call("mcp", &[], "send");
+    let (mut strict, strict_setup) = after_slow_call("mcp", &["--strict"], "send");
+    let (mut stated, _setup) = after_slow_call("mcp", &["--client-timeout", "59s"], "send");
+    let (mut other, _setup) = after_slow_call("mcp-inspector", &[], "send");
+    let (mut building, _setup) = after_slow_call("mcp", &[], "build");
+    let (mut exporting, _setup) = after_slow_call("mcp", &[], "export");
 
     assert!(stated.forwards("send", &mail("hi")));
     assert!(other.forwards("send", &mail("hi")));
@@ -58,7 +52,7 @@ fn only_the_python_sdks_repeat_of_a_slow_call_gets_a_warning_and_only_the_first_
     assert!(strict.forwards("send", &mail("bye")));
 
     for _ in 0..2 {
-        complete_slowly([(&mut python, "send")]);
+        complete_after(SLOW, &python_setup, &mut python, "send");
     }
     assert!(python.forwards("send", &mail("hi")));
 }
@@ -71,7 +65,7 @@ fn a_stateless_client_names_itself_in_each_request() {
     let id = guard.request("tools/call", &json!({ "name": "send", "arguments": mail("hi"), "_meta": meta }));
     let request = guard.server_receives();
 
-    thread::sleep(SLOW);
+    setup.pass(SLOW);
     guard.respond(&request, &success("sent"));
     guard.result_of(id);
 
@@ -80,9 +74,9 @@ fn a_stateless_client_names_itself_in_each_request() {
 
 #[test]
 fn the_python_sdks_repeat_of_a_quick_call_is_sent() {
-    let (mut guard, _setup) = start("mcp", &[]);
+    let (mut guard, setup) = start("mcp", &[]);
 
     for _ in 0..3 {
-        guard.completes("send", &mail("hi"), &success("sent"));
+        complete_after(QUICK, &setup, &mut guard, "send");
     }
 }

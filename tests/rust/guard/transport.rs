@@ -58,7 +58,7 @@ fn a_background_job_outlives_a_clean_exit() {
         let mut program = setup.program();
         program.args(["--", "sh", "-c", &server]).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut guard = program.spawn().unwrap();
-        // The server has little time to exit, so it must have started. It shows that by echoing a message.
+        // The server echoes a message, which shows that it has started its job.
         writeln!(guard.stdin.as_mut().unwrap(), r#"{{"method":"marker"}}"#).unwrap();
         guard.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
         guard.stdin = None;
@@ -74,7 +74,7 @@ fn a_background_job_outlives_a_clean_exit() {
 
 #[test]
 fn a_server_that_ignores_the_end_of_its_input_is_terminated() {
-    let setup = Setup::new();
+    let setup = Setup::with_system_clock();
     // The output only ends when every process that holds it has gone.
     let output = setup.program().args(["--", "sh", "-c", "sleep 1000; :"]).stdin(Stdio::null()).output().unwrap();
     assert_eq!(output.status.code(), Some(0));

@@ -1,6 +1,5 @@
 //! A warning is used up only by the retry that it protects. The exploration covers warnings after the client's timeout.
 
-use rusqlite::Connection;
 use serde_json::Value;
 
 use crate::guard::harness::{ONCE, Setup, assert_error, failure, mail, success};
@@ -50,8 +49,7 @@ fn after_ten_minutes_a_suspect_response_holds_back_only_its_own_retry() {
         let mut guard = setup.start(&[]);
         guard.completes("send", &mail("hi"), &failure("Error executing tool send"));
         guard.assert_quiet();
-        let time_passes = "UPDATE calls SET held_until = held_until - ?1, relevant_until = relevant_until - ?1";
-        Connection::open(setup.journal()).unwrap().execute(time_passes, [minutes * 60_000_000]).unwrap();
+        setup.pass_minutes(minutes);
         assert_eq!(guard.forwards("send", &mail("bye")), is_released, "{minutes}");
         assert!(!guard.forwards("send", &mail("hi")), "{minutes}");
     }
@@ -77,19 +75,15 @@ fn a_warning_in_another_environment_releases_every_environment_but_the_calls_own
 #[test]
 fn a_late_warning_says_that_it_will_be_repeated() {
     let setup = Setup::new();
-    let mut guard = setup.start(&["--client-timeout", "1ms"]);
+    let mut guard = setup.start(&[]);
     let first = guard.times_out("send", &mail("hi"));
     guard.completes("set", &mail("off"), &success("is off"));
     let retry = guard.call("send", &mail("hi"));
     guard.assert_quiet();
-    setup.wait_until_deadlines_pass();
+    setup.pass_seconds(59);
     guard.respond(&first, &failure("no such folder"));
 
     assert_error(&guard.result_of(retry), &["once more before the call is sent"]);
-    guard.close();
-
-    // The journal holds the warnings. With a long timeout, the next one is in time on any machine.
-    let mut guard = setup.start(&["--client-timeout", "1h"]);
     assert_error(&guard.intercepted("send", &mail("hi")), &[ONCE]);
     guard.completes("send", &mail("hi"), &success("sent again"));
 }

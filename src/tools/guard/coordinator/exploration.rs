@@ -262,6 +262,18 @@ fn guards_for_two_servers_share_only_warnings() {
 }
 
 #[test]
+fn an_unclear_error_costs_another_server_a_warning_only_if_it_was_missed_or_its_guard_has_exited() {
+    let setup = Setup { has_two_servers: true, ..DEFAULT };
+    assert_two_guards_keep_promises(Setup { timeout_response: ResponseKind::HiddenCause, ..setup });
+    for variant in [
+        Setup { timeout_response: ResponseKind::VagueError, ..setup },
+        Setup { timeout_response: ResponseKind::ReadsLikeTimeout, has_two_directories: true, ..setup },
+    ] {
+        assert_explored(Setup { requests_max: 2, guard_count: 2, ..variant });
+    }
+}
+
+#[test]
 fn guards_in_two_directories_share_only_warnings() {
     assert_two_guards_keep_promises(Setup { has_two_directories: true, ..DEFAULT });
 }

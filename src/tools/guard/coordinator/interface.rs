@@ -40,8 +40,12 @@ pub(in crate::guard) enum ReplyContent {
     /// The stored response to an identical earlier call. `None` if there is no response to replay, and a person has
     /// confirmed that the call took effect.
     Replay(CallLabel, Option<String>),
-    /// The request was sent, and no response will come.
-    NoResponse(CallLabel),
+    /// The request was sent, and no usable response will come.
+    NoResponse {
+        label: CallLabel,
+        /// Why the proxy cannot read the response, if there was one.
+        why_unreadable: Option<String>,
+    },
     /// The request is certainly a repeat of a call whose outcome is unknown, and was not sent. A person must first
     /// [resolve](crate::guard) that call.
     RefusedUntilResolved(Box<BlockingCall>),

@@ -57,7 +57,7 @@ impl<Message: Clone> Coordinator<Message> {
                     ReplyContent::ServerResponse(response.to_owned())
                 }
                 Some(response) => ReplyContent::JoinedCallResponse(binding.call_label(), response.to_owned()),
-                None => ReplyContent::NoResponse(binding.call_label()),
+                None => ReplyContent::NoResponse { label: binding.call_label(), why_unreadable: None },
             };
             replies.push(pending.into_reply(answer, binding.what_client_learns(state)));
         }

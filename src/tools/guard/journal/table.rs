@@ -21,8 +21,9 @@ use super::ServerIdentity;
 use super::liveness::Liveness;
 use super::row::{self, RECORD_COLUMN_COUNT, RECORD_COLUMNS};
 use super::search::{self, FoundRecord};
+use crate::guard::clock::now;
 use crate::guard::decision::{DecisionInput, EarlierCall};
-use crate::guard::record::{CallId, Client, FINISHED_CALL_RETENTION, GuardProcessId, Record, Timestamp, now};
+use crate::guard::record::{CallId, Client, FINISHED_CALL_RETENTION, GuardProcessId, Record, Timestamp};
 use crate::guard::store::{CallPayload, JournalTable, RecordSelector, Result};
 
 /// The table, within a transaction.

@@ -4,6 +4,7 @@
 //! throw on "ab".
 
 use std::net::TcpListener;
+use std::time::Duration;
 
 use serde_json::{Map, Value, json};
 
@@ -11,9 +12,11 @@ use super::Conformance::{self, AllSdksAccept, SdkMayThrow, WrongShape};
 use super::OutputSchema;
 
 const DRAFT_7: &str = "http://json-schema.org/draft-07/schema#";
+/// No machine is slow enough to reach this limit.
+const AMPLE_TIME: Duration = Duration::from_hours(1);
 
 fn check(schema: &Value, content: &Value) -> Conformance {
-    OutputSchema::new(schema.clone()).check(content)
+    OutputSchema::new(schema.clone()).check_within(content, AMPLE_TIME)
 }
 
 fn assert_first_is_accepted_and_second_may_throw(rows: &Value) {
@@ -56,7 +59,7 @@ fn a_missing_field_or_a_wrong_type_is_a_wrong_shape() {
         (json!({ "id": "7", "prices": { "a": "1" } }), WrongShape),
         (json!({ "id": "7", "parent": { "id": "6", "parent": {} } }), WrongShape),
     ] {
-        assert_eq!(schema.check(&content), expected, "{content}");
+        assert_eq!(schema.check_within(&content, AMPLE_TIME), expected, "{content}");
     }
 }
 
@@ -242,7 +245,8 @@ fn nested_lists(depth: usize) -> Value {
 fn an_sdk_may_throw_on_a_validation_that_would_never_end() {
     // Each level of the content is checked four times as often as the level above it.
     let list = json!({ "items": { "$ref": "#" } });
-    assert_eq!(check(&json!({ "allOf": [list, list, list, list] }), &nested_lists(20)), SdkMayThrow);
+    let schema = OutputSchema::new(json!({ "allOf": [list, list, list, list] }));
+    assert_eq!(schema.check(&nested_lists(20)), SdkMayThrow);
 }
 
 #[test]

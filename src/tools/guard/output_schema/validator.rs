@@ -35,8 +35,6 @@ const UNDECIDABLE: &str = "undecidable";
 
 /// From 2⁵³ on, JavaScript rounds integers, and Python does not.
 pub(super) const TWO_TO_THE_53: f64 = 9_007_199_254_740_992.0;
-/// The time limit of one call to [`Validator::validate`].
-const TIME_MAX: Duration = Duration::from_secs(1);
 
 // A format is a plain function pointer, so the state of the current validation has to live here.
 thread_local! {
@@ -95,8 +93,9 @@ impl Validator {
         Some(Self { schemas, root, has_negation: source.has_negation })
     }
 
-    pub(super) fn validate(&self, content: &Value) -> Validity {
-        DEADLINE.set(Some(Instant::now() + TIME_MAX));
+    /// The content is `Undecidable` if the validation takes longer than `time_max`.
+    pub(super) fn validate(&self, content: &Value, time_max: Duration) -> Validity {
+        DEADLINE.set(Some(Instant::now() + time_max));
         HAS_TIMED_OUT.set(false);
         HAS_UNDECIDABLE_VALUE.set(false);
         let is_valid = self.schemas.validate(content, self.root).is_ok();

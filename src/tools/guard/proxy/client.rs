@@ -9,8 +9,9 @@ use serde_json::{Value, json};
 
 use super::{OPEN_CALLS_MAX, Proxy, RelayedRequest, log_problem};
 use crate::evidence::guard_reply::{CALL_NOT_SENT, MESSAGE_NOT_SENT, PREFIX};
+use crate::guard::clock::now;
 use crate::guard::outcome::cancellation_reason;
-use crate::guard::record::{Timestamp, now};
+use crate::guard::record::Timestamp;
 use crate::guard::reply::ReplyComposer;
 use crate::guard::request::ToolRequest;
 use crate::mcp::message::{ARGUMENT_LEVELS_MAX, Message};

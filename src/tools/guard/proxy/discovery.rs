@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use super::{OPEN_CALLS_MAX, Proxy};
+use crate::guard::clock;
 use crate::guard::record::Timestamp;
 use crate::guard::tools::is_declared_read_only_by_user;
 use crate::mcp::client::{Session, next_cursor};
@@ -40,6 +41,11 @@ pub(super) enum ToolDiscovery {
 impl ToolDiscovery {
     pub(super) const fn is_listing(&self) -> bool {
         matches!(self, Self::Listing { .. })
+    }
+
+    /// Whether this is the id of the guard's request for the current page.
+    pub(super) fn awaits(&self, id: &Value) -> bool {
+        matches!(self, Self::Listing { request_id, .. } if request_id == id)
     }
 
     /// Returns whether a call with this id was held.
@@ -88,7 +94,7 @@ impl Proxy<'_> {
     /// Takes the response to the guard's own `tools/list`, whose tools are already in the catalog. A
     /// late response to an earlier request is ignored.
     pub(super) fn continue_discovery(&mut self, response: &Message) {
-        if !matches!(&self.tool_discovery, ToolDiscovery::Listing { request_id, .. } if request_id == response.id()) {
+        if !self.tool_discovery.awaits(response.id()) {
             return;
         }
         if let Some(cursor) = next_cursor(response) {
@@ -99,7 +105,9 @@ impl Proxy<'_> {
     }
 
     pub(super) fn end_discovery_if_timed_out(&mut self) {
-        if matches!(self.tool_discovery, ToolDiscovery::Listing { started, .. } if started.elapsed() >= LIST_TIMEOUT) {
+        if let ToolDiscovery::Listing { started, .. } = self.tool_discovery
+            && started.elapsed() >= clock::timeout(LIST_TIMEOUT)
+        {
             self.end_discovery();
         }
     }
@@ -126,7 +134,8 @@ impl Proxy<'_> {
         }
     }
 
-    fn end_discovery(&mut self) {
+    /// Lets the held calls go ahead with the tools that are known so far.
+    pub(super) fn end_discovery(&mut self) {
         let previous = std::mem::replace(&mut self.tool_discovery, ToolDiscovery::Done);
         if let ToolDiscovery::Listing { held_requests, .. } = previous {
             for (call, arrived_at) in held_requests {

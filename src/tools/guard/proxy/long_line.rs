@@ -20,11 +20,9 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 
 use serde_json::Value;
 
+use super::id_scanner::IdScanner;
 use super::transport::MESSAGE_BYTES_MAX;
 use super::{POLL_INTERVAL, Proxy, RelayedRequest, log_problem};
-
-/// The scanner keeps at most this much of a top-level member, such as `"id": 7`.
-const MEMBER_BYTES_MAX: usize = 1_024;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Handling {
@@ -81,12 +79,12 @@ impl Proxy<'_> {
         self.outdate_results_if_relayed_write_ended(id);
         self.relayed_requests.remove(id);
         self.background_task_requests.remove(id);
-        if let Some(send) = self.open_sends.remove(id) {
+        if self.open_sends.contains_key(id) {
             log_problem(&format!(
                 "cannot record a result of more than {MESSAGE_BYTES_MAX} bytes; if the tool only reads, pass --read-tool"
             ));
-            self.finish_send(&send, None);
         }
+        self.end_guard_request_unread(id, &format!("it has more than {MESSAGE_BYTES_MAX} bytes"));
     }
 
     /// `None` at the end of the line, or after a signal.
@@ -131,86 +129,5 @@ impl Proxy<'_> {
     fn stream(&mut self, bytes: &[u8]) {
         let mut output = io::stdout().lock();
         self.is_client_open &= output.write_all(bytes).and_then(|()| output.flush()).is_ok();
-    }
-}
-
-/// Finds the `id` of a JSON object that arrives in pieces.
-#[derive(Debug, Default)]
-struct IdScanner {
-    id: Option<Value>,
-    /// The number of open brackets and braces. The message's own members are at depth 1.
-    depth: usize,
-    is_in_string: bool,
-    is_escaped: bool,
-    /// The text of the current member, at the top level only.
-    member: Vec<u8>,
-}
-
-impl IdScanner {
-    fn scan(&mut self, mut bytes: &[u8]) {
-        while self.id.is_none() {
-            // Most of a long message is nested text, in which only a quote or a backslash matters.
-            if self.is_in_string && !self.is_escaped && self.depth > 1 {
-                bytes = &bytes[memchr::memchr2(b'"', b'\\', bytes).unwrap_or(bytes.len())..];
-            }
-            let Some((&byte, rest)) = bytes.split_first() else { return };
-            bytes = rest;
-            self.step(byte);
-        }
-    }
-
-    fn step(&mut self, byte: u8) {
-        if self.is_in_string {
-            let is_closing_quote = byte == b'"' && !self.is_escaped;
-            self.is_in_string = !is_closing_quote;
-            self.is_escaped = byte == b'\\' && !self.is_escaped;
-            self.append_to_member(byte);
-            return;
-        }
-
-        match byte {
-            b',' | b'}' if self.depth == 1 => self.end_member(),
-            b'{' | b'[' => self.depth += 1,
-            b'}' | b']' => self.depth = self.depth.saturating_sub(1),
-            b'"' => {
-                self.is_in_string = true;
-                self.append_to_member(byte);
-            }
-            _ => self.append_to_member(byte),
-        }
-    }
-
-    fn append_to_member(&mut self, byte: u8) {
-        if self.depth == 1 && self.member.len() < MEMBER_BYTES_MAX {
-            self.member.push(byte);
-        }
-    }
-
-    /// Parses a member such as `"id": 7` as an object of its own, so that `serde_json` handles the escapes.
-    fn end_member(&mut self) {
-        let object = [b"{", std::mem::take(&mut self.member).as_slice(), b"}"].concat();
-        self.id = serde_json::from_slice::<Value>(&object).ok().and_then(|object| object.get("id").cloned());
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn the_id_is_found_wherever_the_pieces_end() {
-        for (line, expected) in [
-            (r#"{"jsonrpc":"2.0", "id" : 7, "result":{}}"#, Some(json!(7))),
-            (r#"{"result":{"id":1,"text":"\"},\"id\":2\\","a":[{"id":3}]},"id":"a\",}"}"#, Some(json!("a\",}"))),
-            (r#"{"method":"id","params":{"id":1}}"#, None),
-        ] {
-            for size in 1..line.len() {
-                let mut scanner = IdScanner::default();
-                line.as_bytes().chunks(size).for_each(|piece| scanner.scan(piece));
-                assert_eq!(scanner.id, expected, "{line} in pieces of {size}");
-            }
-        }
     }
 }

@@ -14,8 +14,9 @@ use std::rc::Rc;
 use serde_json::{Value, json};
 
 use super::{OPEN_CALLS_MAX, Proxy, log_problem};
+use crate::guard::clock::now;
 use crate::guard::coordinator::{BlockingCall, QuestionStatus, ReplyContent, ReplyReceipt, SendId};
-use crate::guard::record::{Resolution, Timestamp, now};
+use crate::guard::record::{Resolution, Timestamp};
 use crate::guard::reply::wording;
 use crate::guard::request::ToolRequest;
 use crate::mcp::message::Message;

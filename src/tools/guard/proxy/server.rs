@@ -8,20 +8,33 @@
 //! | A write that is safe to repeat, such as `delete_file` | Relayed too | Is noted, and goes to the client |
 //! | Any other write, such as `send_email` | As a send, with the guard's id | Is stored in the journal first |
 //!
-//! A send ends with its response, or with an unknown outcome if the guard stops waiting. The server's requests and
-//! notifications normally go to the client, and the guard learns from some of them.
+//! A send ends with its response. Its outcome is unknown if the guard cannot read that response, or stops waiting. The
+//! server's requests and notifications normally go to the client, and the guard learns from some of them.
 
 use serde_json::Value;
 
+use super::id_scanner::response_id;
 use super::{OpenSend, Proxy, RelayedRequest, log_problem};
+use crate::guard::clock::now;
+use crate::guard::coordinator::{ProxyAction, ReplyContent};
 use crate::guard::outcome::{classify, revise_if_sdk_may_throw};
-use crate::guard::record::{SendOutcome, now};
+use crate::guard::record::SendOutcome;
 use crate::guard::request::ToolRequest;
 use crate::mcp::message::Message;
 
 impl Proxy<'_> {
     pub(super) fn on_server_line(&mut self, line: String) {
         let message = Message::parse(line);
+
+        // The client does not know the guard's ids, so it would go on waiting if it got such a line as it is.
+        if let Some(error) = message.parse_error()
+            && let Some(id) = response_id(&message.text)
+            && (self.open_sends.contains_key(&id) || self.tool_discovery.awaits(&id))
+        {
+            let problem = format!("it is not valid JSON: {error}");
+            log_problem(&format!("cannot read a response, because {problem}"));
+            return self.end_guard_request_unread(&id, &problem);
+        }
 
         // The response to a relayed write may be inside a JSON-RPC batch.
         let responses = message.items().filter(|item| item.get("method").is_none());
@@ -45,7 +58,7 @@ impl Proxy<'_> {
 
         // A send also has one of the guard's ids, so sends must be checked first.
         if let Some(send) = self.open_sends.remove(response.id()) {
-            self.finish_send(&send, Some(&response));
+            self.finish_send(&send, &response);
             self.reconsider_waiting_requests();
         } else if self.is_guard_request_id(response.id()) {
             // Besides sends, the guard makes its own `tools/list` requests.
@@ -105,29 +118,49 @@ impl Proxy<'_> {
         }
     }
 
-    /// Records the outcome of a send, and replies to the waiting requests. `None` means that no response will be read.
-    pub(super) fn finish_send(&mut self, send: &OpenSend, response: Option<&Message>) {
-        let outcome = match response {
-            Some(response) => self.read_outcome(send, response),
-            None => SendOutcome::Unknown,
-        };
+    /// Records the outcome of a send, and replies to the waiting requests.
+    fn finish_send(&mut self, send: &OpenSend, response: &Message) {
+        let outcome = self.read_outcome(send, response);
         // The tool has started a background task, whose result must be checked against the schema later.
         if let (SendOutcome::BackgroundTask { id, .. }, Some(schema)) = (&outcome, &send.request.tool.output_schema) {
             self.background_task_schemas.insert(id, schema);
         }
 
-        let success = response.filter(|_| outcome.state().is_success());
-        let marked = success.and_then(|response| self.mark_if_sent_twice(send, response));
-        let text = marked.as_deref().or(response.map(|response| response.text.as_str()));
+        let marked = if outcome.state().is_success() { self.mark_if_sent_twice(send, response) } else { None };
+        let text = Some(marked.as_deref().unwrap_or(&response.text));
         let actions =
             self.coordinator.finish_send(&mut self.journal, send.send_id, send.request.tool_kind, outcome, text, now());
+        self.perform(actions);
+    }
+
+    /// Ends the send or the listing that has this id, if any, because the guard cannot read its response. `problem`
+    /// says why, in a clause such as "it is not valid JSON".
+    pub(super) fn end_guard_request_unread(&mut self, id: &Value, problem: &str) {
+        if let Some(send) = self.open_sends.remove(id) {
+            self.abandon_send(&send, Some(problem));
+            self.reconsider_waiting_requests();
+        } else if self.tool_discovery.awaits(id) {
+            self.end_discovery();
+        }
+    }
+
+    /// Records that the outcome of a send is unknown, and tells the waiting requests, with any `problem` of its response.
+    fn abandon_send(&mut self, send: &OpenSend, problem: Option<&str>) {
+        let tool_kind = send.request.tool_kind;
+        let mut actions =
+            self.coordinator.finish_send(&mut self.journal, send.send_id, tool_kind, SendOutcome::Unknown, None, now());
+        for action in &mut actions {
+            if let ProxyAction::Reply { answer: ReplyContent::NoResponse { why_unreadable, .. }, .. } = action {
+                *why_unreadable = problem.map(str::to_owned);
+            }
+        }
         self.perform(actions);
     }
 
     /// Ends every send, because the server has gone.
     pub(super) fn abandon_all_sends(&mut self) {
         for send in std::mem::take(&mut self.open_sends).into_values() {
-            self.finish_send(&send, None);
+            self.abandon_send(&send, None);
         }
     }
 
@@ -138,7 +171,7 @@ impl Proxy<'_> {
         let abandoned: Vec<_> =
             self.open_sends.extract_if(|_, send| send.is_cancelled || now >= send.response_overdue_at).collect();
         for (_, send) in abandoned {
-            self.finish_send(&send, None);
+            self.abandon_send(&send, None);
         }
     }
 

@@ -12,9 +12,10 @@ use serde_json::Value;
 
 use super::{OPEN_CALLS_MAX, Proxy};
 use crate::evidence::reader::INVALID_PARAMS;
+use crate::guard::clock::now;
 use crate::guard::coordinator::BackgroundTaskEnd;
 use crate::guard::outcome::{may_mean_not_found, task_lifetime};
-use crate::guard::record::{SendOutcome, Timestamp, now};
+use crate::guard::record::{SendOutcome, Timestamp};
 use crate::guard::reply::Reply;
 use crate::mcp::message::Message;
 use crate::mcp::raw_json::member;

@@ -20,7 +20,8 @@ use std::sync::mpsc::{Receiver, SendError, Sender, SyncSender, channel, sync_cha
 use std::thread::{self, Builder};
 use std::time::{Duration, Instant};
 
-use crate::guard::record::{Timestamp, now};
+use crate::guard::clock::now;
+use crate::guard::record::Timestamp;
 use crate::mcp::pipes::{Line, read_line};
 use crate::process::{Process, StartError};
 

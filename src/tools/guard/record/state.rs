@@ -34,7 +34,7 @@ pub(in crate::guard) enum State {
     #[strum(serialize = "hidden-cause")]
     ErrorWithoutCause,
     /// An error such as "Function failed", whose words name no cause. Agent frameworks write such errors after a
-    /// timeout, but so do many tools after an ordinary failure.
+    /// timeout, but so do many tools after an ordinary failure. Also an error such as "it was created, but …".
     VagueError,
     /// The server refused the call before it had any effect.
     Rejected,

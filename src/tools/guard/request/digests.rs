@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use super::non_empty_argument;
-use crate::evidence::fields;
+use crate::evidence::{fields, json_text};
 use crate::guard::decision::AnswerDigests;
 use crate::guard::options::Options;
 use crate::mcp::raw_json::canonical;
@@ -54,7 +54,7 @@ pub(super) fn identity_digest(arguments: &BTreeMap<String, &str>, names: &[Strin
 
 /// Gives the same text for `42`, `42.0` and `"42"`, because a model may write an id in any of these ways.
 fn normalise_id(text: &str) -> String {
-    match serde_json::from_str(text) {
+    match json_text::parse(text) {
         Ok(Value::String(string)) => string,
         // The zeros of an exponent, as in `1.5e10`, must stay.
         Ok(Value::Number(_)) if text.contains('.') && !text.contains(['e', 'E']) => {

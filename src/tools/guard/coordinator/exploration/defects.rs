@@ -39,6 +39,8 @@ pub(super) enum Defect {
     SeesOtherCallEverywhere,
     /// The guard keeps giving the repeated warning after a different call.
     MissesOtherCalls,
+    /// The guard looks only at the running and unknown calls of other servers.
+    OverlooksEndedCallsOfOtherServers,
 }
 
 const LIGHT_ON: Event = Event::Request { guard: 0, arguments_index: 0 };
@@ -145,4 +147,20 @@ fn the_exploration_finds_a_guard_that_repeats_its_warning_too_little_or_too_much
 
     assert_found(Defect::SeesOtherCallEverywhere, setup, &start, "a blind retry was sent");
     assert_found(Defect::MissesOtherCalls, setup, &start, "the repeated warning outlasted a read");
+}
+
+#[test]
+fn the_exploration_finds_a_guard_that_sends_a_failover_without_a_warning() {
+    let setup = Setup { requests_max: 2, guard_count: 2, has_two_servers: true, ..DEFAULT };
+    let missed_success = [
+        LIGHT_ON,
+        Event::CancelOnTimeout { request: 0 },
+        Event::Respond { open_send: 0, response: ResponseKind::Success },
+    ];
+    let unclear_error_and_release =
+        [LIGHT_ON, Event::Respond { open_send: 0, response: ResponseKind::HiddenCause }, Event::Crash { guard: 0 }];
+
+    for start in [missed_success, unclear_error_and_release] {
+        assert_found(Defect::OverlooksEndedCallsOfOtherServers, setup, &start, "a failover was sent");
+    }
 }

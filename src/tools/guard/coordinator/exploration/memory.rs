@@ -30,6 +30,14 @@ pub(super) struct StoredCall {
     payload: CallPayload,
 }
 
+impl MemoryJournal {
+    /// Of another server's calls, the real journal finds only those that the request repeats.
+    fn finds_on_other_server(&self, record: &Record, is_repeat: bool) -> bool {
+        let is_overlooked = self.defect == Some(Defect::OverlooksEndedCallsOfOtherServers) && !record.is_unresolved();
+        is_repeat && !is_overlooked
+    }
+}
+
 impl JournalStore for MemoryJournal {
     fn transaction<T>(&mut self, _: Durability, work: impl FnOnce(&mut dyn JournalTable) -> Result<T>) -> Result<T> {
         work(self)
@@ -49,6 +57,9 @@ impl JournalTable for MemoryJournal {
             let is_on_other_server =
                 self.has_two_servers && record.sending_process % GUARD_COUNT != input.client.process % GUARD_COUNT;
             let is_repeat = record.arguments_digest == request.arguments_digest;
+            if is_on_other_server && !self.finds_on_other_server(record, is_repeat) {
+                continue;
+            }
             let is_warned_under_strict = input.safety.is_strict && !record.warnings_given.is_empty();
             let until = if is_repeat || is_warned_under_strict {
                 record.relevant_until()

@@ -1,5 +1,7 @@
 //! Counts the steps of `SQLite`'s virtual machine, which do not depend on the machine's load as a time would.
 
+use std::sync::atomic::{AtomicI64, Ordering};
+
 use rusqlite::{Connection, StatementStatus};
 
 use super::{AFFECTING, AWAITING_FIX, AWAITING_OTHER_CALL};
@@ -7,9 +9,15 @@ use crate::guard::coordinator::{CancellationReason, Coordinator, ProxyAction, Re
 use crate::guard::decision::{NewRequest, SafetyOptions};
 use crate::guard::journal::liveness::Liveness;
 use crate::guard::journal::{CallsTable, ServerIdentity};
-use crate::guard::record::{Client, SECOND, SendOutcome, now};
+use crate::guard::record::{Client, SECOND, SendOutcome, Timestamp};
 use crate::guard::store::{Durability, JournalStore, JournalTable, Result};
 use crate::guard::tool_kind::ToolKind;
+
+/// A clock that advances by a microsecond at each reading, so that no time limit passes on a slow machine.
+fn now() -> Timestamp {
+    static TIME: AtomicI64 = AtomicI64::new(3_600 * SECOND);
+    TIME.fetch_add(1, Ordering::Relaxed)
+}
 
 /// The real table, in memory. Only guard 0 is alive.
 struct Store {

@@ -25,6 +25,8 @@ pub(super) struct ClientKnowledge {
     /// The writes for which the client was ever left without an outcome, as by a timeout. A write stays in this set
     /// even if a later reply adds it to another.
     pub(super) ever_in_doubt: WriteSet,
+    /// The writes whose error the client has read, although that error may hide a timeout.
+    pub(super) unclear_errors: WriteSet,
     /// The writes that a warning has named.
     pub(super) warned_about: WriteSet,
     /// The writes that a warning has named in reply to a request with the same arguments as the write.
@@ -57,6 +59,10 @@ impl Observer {
                     ResponseKind::OrdinaryError if !self.setup.safety.is_strict => {
                         learned.apparent_failures = WriteSet::only(write);
                     }
+                    ResponseKind::ReadsLikeTimeout | ResponseKind::HiddenCause | ResponseKind::VagueError => {
+                        learned.ever_in_doubt = WriteSet::only(write);
+                        learned.unclear_errors = WriteSet::only(write);
+                    }
                     // Any other response, such as "timed out", leaves the write in doubt.
                     _ => learned.ever_in_doubt = WriteSet::only(write),
                 }
@@ -74,7 +80,7 @@ impl Observer {
                 }
             }
             // These errors come from the guard itself, and do not say whether any write took effect.
-            ReplyContent::NoResponse(_)
+            ReplyContent::NoResponse { .. }
             | ReplyContent::RefusedUntilResolved(_)
             | ReplyContent::EndedElsewhereAndDeleted
             | ReplyContent::JournalUnavailable(_) => {
@@ -103,6 +109,7 @@ impl Observer {
             known.successes.extend(knowledge_gained.successes);
             known.apparent_failures.extend(knowledge_gained.apparent_failures);
             known.ever_in_doubt.extend(knowledge_gained.ever_in_doubt);
+            known.unclear_errors.extend(knowledge_gained.unclear_errors);
 
             // A warning always counts for the client that got it, and sometimes for the other client.
             let warning_guard = request.guard;

@@ -18,7 +18,8 @@
 //!
 //! Code may retry without reading a warning. So in some cases, the repeat check also demands a different call since the
 //! write, unless the tool reads by name. An unknown write on another server demands a warning, and also a different
-//! call if that server may have been replaced.
+//! call if that server may have been replaced. Any other write on another server demands one warning if the client has
+//! missed its result, or has read an unclear error from a guard that has since exited.
 
 use super::{Observer, PromiseResult, Request, RequestStatus, WriteSet};
 use crate::guard::record::Resolution;
@@ -44,6 +45,10 @@ impl Observer {
             return Err("another server's unknown operation was repeated blindly");
         }
 
+        if self.all_writes().any(|write| self.is_silent_failover(write, request)) {
+            return Err("a failover was sent without a warning");
+        }
+
         // The repeat check.
         let repeated = at_risk.filter(|write| {
             self.has_arguments(write, request.arguments_index) && self.is_same_directory(write, request.guard)
@@ -64,6 +69,26 @@ impl Observer {
             return Err("a possible retry was sent without a warning");
         }
         Ok(())
+    }
+
+    /// Whether the request repeats a write of another server without the one warning that is due.
+    fn is_silent_failover(&self, write: usize, request: &Request) -> bool {
+        let is_repeat_elsewhere =
+            !self.is_same_server(write, request.guard) && self.has_arguments(write, request.arguments_index);
+        let is_exempt = self.tool_reads() || self.setup.safety.is_strict || self.has_person_checked(write);
+        if !is_repeat_elsewhere || is_exempt || !self.writes[write].may_have_effect() {
+            return false;
+        }
+
+        let known = request.known_when_made;
+        let is_in_doubt = if known.unclear_errors.contains(write) {
+            let may_be_fixed = self.vague_failures.contains(write) && self.possibly_fixed_failures.contains(write);
+            self.writes_of_dead_guards.contains(write) && !may_be_fixed
+        } else {
+            let has_read_result = known.successes.contains(write) || known.apparent_failures.contains(write);
+            known.ever_in_doubt.contains(write) && !has_read_result
+        };
+        is_in_doubt && !known.warned_with_same_arguments.contains(write)
     }
 
     /// Whether a second run of this write would be an unwanted duplicate, given what the client knew when it made the

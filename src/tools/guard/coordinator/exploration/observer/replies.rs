@@ -12,7 +12,7 @@
 use super::{ClientKnowledge, Observer, PromiseResult, Request, RequestStatus, ResponseKind, WriteSet};
 use crate::guard::coordinator::{BlockingCall, ReplyContent};
 use crate::guard::decision::WithheldUntil;
-use crate::guard::record::{Resolution, SECOND, Timestamp};
+use crate::guard::record::{Resolution, SECOND, State, Timestamp};
 use crate::guard::tool_kind::ToolKind;
 
 impl Observer {
@@ -114,8 +114,30 @@ impl Observer {
             if is_on_other_server && (needs_person || blocking.payload.response.is_some()) {
                 return Err("another server's call caused a refusal, or was quoted");
             }
+
+            // An unknown or resolved call, and any call under `--strict`, can cause more than this one warning.
+            let state = blocking.earlier.current_state;
+            if !is_on_other_server || matches!(state, State::Unknown | State::Applied) || self.setup.safety.is_strict {
+                continue;
+            }
+            let request = &self.requests[request_index];
+            let writes = self.writes_of_call(blocking.earlier.record.id);
+            if blocking.reason.withheld_until > WithheldUntil::ClientWarnedTwice
+                || !writes.any(|write| self.may_warn_about_failover(write, request))
+            {
+                return Err("another server's call caused a needless warning");
+            }
         }
         Ok(())
+    }
+
+    /// Whether the client may lack the outcome of this write on another server, and has had no warning about it.
+    fn may_warn_about_failover(&self, write: usize, request: &Request) -> bool {
+        let known = request.known_when_made;
+        let has_read_unclear_error = known.unclear_errors.contains(write);
+        let is_in_doubt = self.writes_of_dead_guards.contains(write)
+            || (self.client_knowledge(request.guard).ever_in_doubt.contains(write) && !has_read_unclear_error);
+        is_in_doubt && !known.warned_with_same_arguments.contains(write)
     }
 
     /// The writes whose result the client learns from a warning, as in "Not sent, because call 7 succeeded".
@@ -154,6 +176,7 @@ impl Request {
         self.knowledge_gained = ClientKnowledge {
             apparent_failures,
             ever_in_doubt,
+            unclear_errors: learned.unclear_errors,
             successes: WriteSet::NONE,
             warned_about: WriteSet::NONE,
             warned_with_same_arguments: WriteSet::NONE,

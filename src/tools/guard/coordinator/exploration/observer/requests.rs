@@ -118,5 +118,6 @@ impl Observer {
         // replied, but the client never read it. A warning stays, because the guard promises only to send one in time.
         knowledge_gained.successes = WriteSet::NONE;
         knowledge_gained.apparent_failures = WriteSet::NONE;
+        knowledge_gained.unclear_errors = WriteSet::NONE;
     }
 }
