@@ -1,7 +1,7 @@
 //! What the guard adds to a call, compared in one run with a direct connection and with bare `SQLite` commits.
 //!
-//! It also shows whether the time stays flat as failed calls fill the journal, and memory over 100,000 calls.
-//! `cargo test --bench guard` runs a small version.
+//! It also shows whether the time stays flat as failed calls pile up and with 100,000 calls in the journal, and memory
+//! over 100,000 calls. `cargo test --bench guard` runs a small version.
 
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::path::{Path, PathBuf};
@@ -29,6 +29,7 @@ fn main() {
     let shared_memory = Path::new("/dev/shm");
     let fast = if shared_memory.is_dir() { Scratch::new(shared_memory) } else { disk };
     failed_calls(&fast.0, rounds);
+    full_journal(&fast.0, rounds, calls);
     memory(&fast.0, calls);
 }
 
@@ -75,7 +76,7 @@ fn latency(directory: &Path, rounds: usize) {
 fn failed_calls(directory: &Path, rounds: usize) {
     let counts = [rounds / 50, rounds * 3];
     for (index, error) in ERRORS.into_iter().enumerate() {
-        let mut clients = counts.map(|count| {
+        let clients = counts.map(|count| {
             let mut client = Client::start(guard(&directory.join(format!("failed-{index}-{count}.db"))));
             (0..count).for_each(|_| client.fail(error));
             // The last failure may cause a warning, which is not what this measures.
@@ -83,22 +84,52 @@ fn failed_calls(directory: &Path, rounds: usize) {
             client
         });
 
-        let mut samples = [Vec::new(), Vec::new()];
-        for _ in 0..rounds {
-            for (client, sample) in clients.iter_mut().zip(&mut samples) {
-                sample.push(time(|| {
-                    client.call("write", 1);
-                    client.call("read", 1);
-                }));
-            }
-        }
-        let [few, many] = samples.map(median_ms);
-        let [few_count, many_count] = counts;
-        println!(
-            "a write after {many_count} times {error:?} takes {:.2} times as long as after {few_count}",
-            many / few
-        );
+        let ratio = ratio_of_writes(clients, rounds);
+        let [few, many] = counts;
+        println!("a write after {many} times {error:?} takes {ratio:.2} times as long as after {few}");
     }
+}
+
+/// Compares a write to a journal with this many failed calls of the same tool, half of them on other servers, and to an
+/// empty one.
+fn full_journal(directory: &Path, rounds: usize, calls: usize) {
+    // Making every call would take minutes, so a few real ones are copied, each with other arguments.
+    const COPY_CALLS: &str = "CREATE TEMP TABLE copies AS SELECT calls.* FROM calls, \
+        (WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers LIMIT ?1) SELECT n FROM numbers) \
+        WHERE state != 'succeeded' LIMIT ?1";
+    const INSERT_COPIES: &str = "UPDATE copies SET id = NULL, operation = hex(randomblob(16)), \
+        server = iif(random() > 0, server, hex(randomblob(1))); \
+        INSERT INTO calls SELECT * FROM copies";
+
+    let path = directory.join("full.db");
+    let mut full = Client::start(guard(&path));
+    for error in ERRORS.into_iter().chain(["no such folder"]) {
+        full.fail(error);
+    }
+    full.call("write", 1);
+    full.call("read", 1);
+    let journal = Connection::open(&path).expect("a journal");
+    journal.execute(COPY_CALLS, [i64::try_from(calls).expect("a count")]).expect("copies");
+    journal.execute_batch(INSERT_COPIES).expect("a full journal");
+
+    let ratio = ratio_of_writes([Client::start(guard(&directory.join("empty.db"))), full], rounds);
+    let stored: i64 = journal.query_row("SELECT count(*) FROM calls", [], |row| row.get(0)).expect("a count");
+    println!("a write with {stored} calls in the journal takes {ratio:.2} times as long as with an empty one");
+}
+
+/// The median time of the second client's write, divided by that of the first.
+fn ratio_of_writes(mut clients: [Client; 2], rounds: usize) -> f64 {
+    let mut samples = [Vec::new(), Vec::new()];
+    for _ in 0..rounds {
+        for (client, sample) in clients.iter_mut().zip(&mut samples) {
+            sample.push(time(|| {
+                client.call("write", 1);
+                client.call("read", 1);
+            }));
+        }
+    }
+    let [first, second] = samples.map(median_ms);
+    second / first
 }
 
 fn memory(directory: &Path, calls: usize) {
