@@ -832,6 +832,9 @@ def _check_call(
     rejections: Collection[int],
 ) -> Call:
     args = json.loads(json.dumps(dict(given) if isinstance(given, Mapping) else given, allow_nan=False))
+    # Each is read only once, because a generator would be empty the second time.
+    material = None if material is None else tuple(material)
+    rejections = tuple(rejections)
     if missing := [name for name in material or () if name not in args]:
         raise ValueError(f"material names arguments that are missing: {missing}")
     if not all(status in range(300, 600) for status in rejections):

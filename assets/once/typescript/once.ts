@@ -733,7 +733,9 @@ function checkSpelling<Given extends object>(options: Given, names: readonly (ke
 }
 
 function checkCall<Args extends object>(operationId: unknown, given: Args, options: Options<Args>): Call {
-  const { material, rejections = REJECTIONS } = options;
+  // Each is read only once, because JavaScript may pass an iterator, which would be empty the second time.
+  const material = options.material ? [...options.material] : undefined;
+  const rejections = [...(options.rejections ?? REJECTIONS)];
   const keyLifetimeMs = options.keyLifetimeMs ?? undefined; // In JavaScript, null states no lifetime either.
   const args = JSON.parse(JSON.stringify(given, refuseLoss)) as Args;
   const missing = material?.filter((name) => !(name in args)) ?? [];

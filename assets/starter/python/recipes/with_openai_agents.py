@@ -21,6 +21,7 @@ def pay_invoice(invoice_id: str, description: str) -> str:
         "amountCents": invoice.amount_cents,
         "description": description,
     }
+    # If your tool is `async def`, write `await once_async(...)` here, with an async `send`.
     operation = once(
         f"charge:{invoice.id}",
         args,

@@ -328,6 +328,12 @@ class SqliteTests(unittest.TestCase):
                     self.call(201, args=ACME | change)
         self.assertEqual(self.sent, [(self.sent[0][0], ACME)] * 2)
 
+    def test_material_and_rejections_may_be_generators(self):
+        self.call(201)
+        with self.assertRaisesRegex(ConflictError, "amountCents"):
+            self.call(201, args=ACME | {"amountCents": 990000}, material=(name for name in MATERIAL))
+        self.assertEqual(self.call(418, id="b", rejections=(status for status in [418])).outcome, "failed")
+
     def test_every_argument_is_material_by_default(self):
         self.call(201)
         self.assertEqual(self.call(201, args=dict(reversed(ACME.items())), material=None).outcome, "completed")

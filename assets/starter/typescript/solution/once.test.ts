@@ -316,6 +316,13 @@ await testEach("rewording is ignored and a material change is refused", async ()
   assert.deepEqual([sent.map(([, args]) => args), keys()], [[ACME, ACME], 1]);
 });
 
+await testEach("material and rejections may be iterators", async () => {
+  await call([201]);
+  const material = ["amountCents"].values() as never;
+  await assert.rejects(call([201], { args: { ...ACME, amountCents: 990000 }, material }), ConflictError);
+  assert.equal((await call([418], { id: "b", rejections: [418].values() as never })).outcome, "failed");
+});
+
 await testEach("every argument is material by default", async () => {
   await call([201]);
   const reversed = Object.fromEntries(Object.entries(ACME).reverse());
