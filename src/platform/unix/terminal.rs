@@ -5,7 +5,7 @@ use std::io;
 use std::os::fd::AsFd as _;
 use std::os::unix::fs::FileTypeExt as _;
 
-use rustix::event::{PollFd, PollFlags, poll};
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::{Errno, retry_on_intr};
 use rustix::stdio::{dup2_stdin, stdout};
 use rustix::termios::{QueueSelector, tcflush, tcgetwinsize};
@@ -52,6 +52,15 @@ pub fn has_limited_font() -> bool {
 pub fn size() -> io::Result<(u16, u16)> {
     let size = tcgetwinsize(stdout())?;
     Ok((size.ws_col, size.ws_row))
+}
+
+/// Whether a write may block, because the terminal has stopped reading. That is assumed if the system cannot tell.
+pub fn may_block_output() -> bool {
+    let output = stdout();
+    let mut terminal = [PollFd::new(&output, PollFlags::OUT)];
+    // A write to a closed terminal fails at once.
+    let returns_at_once = PollFlags::OUT | PollFlags::HUP | PollFlags::ERR;
+    poll(&mut terminal, Some(&Timespec::default())).is_err() || !terminal[0].revents().intersects(returns_at_once)
 }
 
 /// Discards output that the terminal has not read yet.

@@ -66,6 +66,11 @@ pub fn size() -> io::Result<(u16, u16)> {
     crossterm::terminal::size()
 }
 
+/// Whether a write may block. A Windows console cannot tell, and it does block while text is selected.
+pub const fn may_block_output() -> bool {
+    true
+}
+
 /// Does nothing: a Windows console has no output queue to discard.
 pub fn discard_output() {}
 

@@ -9,15 +9,15 @@ use std::{io, process, thread};
 
 use crossterm::event::KeyEvent;
 use retryscope_platform::input::{InputEvent, read_events};
-use retryscope_platform::terminal::is_closed;
+use retryscope_platform::terminal::{is_closed, may_block_output};
 use retryscope_platform::{SIGHUP, Signal, signals};
 
 use super::output;
 
-/// How long the event loop has to respond to a termination request.
-const GRACE: Duration = Duration::from_millis(300);
-/// How long cleanup after the event loop may take. It covers the shutdown of `retryscope lab`, which allows 2 s for its
-/// client, 5 s for requests in flight and 5 s for the final count.
+/// The time between two checks of whether the event loop has responded to a termination request.
+const CHECK_INTERVAL: Duration = Duration::from_millis(300);
+/// How long the event loop and the cleanup after it may take. It covers the shutdown of `retryscope lab`, which allows 2 s
+/// for its client, 5 s for requests in flight and 5 s for the final count.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// How long a forced restore of the terminal may take.
@@ -79,17 +79,22 @@ impl Inbox {
     }
 }
 
-/// Asks the event loop to exit, and exits the process here if the loop is stuck computing or writing.
+/// Asks the event loop to exit, and exits the process here if the loop is stuck.
+///
+/// A loop that is merely slow, as on a busy machine, must get the time to save a quiz or a workshop. So only a terminal
+/// that has stopped reading cuts the wait short.
 fn terminate(sender: &Sender<InboxMessage>, signal: i32) -> ! {
-    if sender.send(InboxMessage::Signal(Signal::Terminate(signal))).is_ok() {
-        thread::sleep(GRACE);
-    }
-    // The event loop drops its receiver when it ends, and a sender can detect that only by sending. Send `Resize`,
-    // because a loop that is still running merely redraws the screen.
-    let has_loop_ended = sender.send(InboxMessage::Signal(Signal::Resize)).is_err();
-    if has_loop_ended {
-        // The loop's caller is cleaning up, and normally exits the process before this sleep ends.
-        thread::sleep(SHUTDOWN_TIMEOUT);
+    _ = sender.send(InboxMessage::Signal(Signal::Terminate(signal)));
+    let asked_at = Instant::now();
+    // The loop's caller normally exits the process during one of these pauses.
+    while asked_at.elapsed() < SHUTDOWN_TIMEOUT {
+        thread::sleep(CHECK_INTERVAL);
+        // The event loop drops its receiver when it ends, and a sender can detect that only by sending. A second request
+        // to exit changes nothing.
+        let is_loop_running = sender.send(InboxMessage::Signal(Signal::Terminate(signal))).is_ok();
+        if is_loop_running && may_block_output() {
+            break;
+        }
     }
 
     output::restore_within(RESTORE_TIMEOUT);

@@ -7,7 +7,7 @@
 //! makes a *forced exit* with [`restore_within`], which abandons the rest of that frame.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc;
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 use std::{io, thread};
 
@@ -119,7 +119,7 @@ pub(crate) fn restore() {
     let _ = write_all(&bytes);
 }
 
-/// Restores the terminal, waiting at most `limit`, because writes block if the terminal is not being read.
+/// Restores the terminal. Writes block if the terminal is not being read, and this then waits at most `limit`.
 ///
 /// Unread output is discarded first. That makes room, and drops any partial escape sequence that would corrupt later
 /// output.
@@ -131,7 +131,7 @@ pub(crate) fn restore_within(limit: Duration) {
         restore();
         let _ = done.send(());
     });
-    if started.is_ok() {
-        let _ = wait.recv_timeout(limit);
+    // On a busy machine, the thread may need longer than `limit` although nothing blocks it.
+    while started.is_ok() && wait.recv_timeout(limit) == Err(RecvTimeoutError::Timeout) && !system::may_block_output() {
     }
 }

@@ -91,11 +91,9 @@ fn the_horizon_extends_to_the_longest_delay() {
 
 #[test]
 fn probabilities_sum_to_one_with_a_small_error() {
-    let started = std::time::Instant::now();
     for strategy in effort::sampled(Strategy::plain_presets().cloned(), 4) {
         let scenario = Scenario::new(strategy, Fault::preset("none").unwrap());
         let found = odds(&scenario, &Chances::default(), 1e-9).unwrap();
-        println!("{:24} {:?} {:?}", scenario.strategy.name, found, started.elapsed());
         assert!(near(found.kinds.iter().sum(), 1.0), "{found:?}");
         assert!(near(found.verdicts.iter().sum(), 1.0));
         // Jitter is approximate together with a late request (2 in 1,000) or a second jittered delay.

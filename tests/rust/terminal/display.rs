@@ -124,9 +124,7 @@ fn extreme_sizes_do_not_crash_it() {
     assert!(frame < 500 * 200 * 8, "{frame} bytes for one frame");
     session.resize(80, 24);
     session.wait_for_full_frame();
-    session.send(b"q");
-    wait_for("the request for confirmation", || session.screen().contains("Press q again"));
-    session.send(b"q");
+    session.quit_and_confirm();
     session.assert_exit(0);
 }
 

@@ -37,9 +37,7 @@ fn unmarked_text_cannot_quit_a_talk() {
         // A quicker arrow would count as held.
         std::thread::sleep(std::time::Duration::from_millis(200));
     }
-    session.send(b"q");
-    wait_for("the question", || session.screen().contains("Press q again"));
-    session.send(b"q");
+    session.quit_and_confirm();
     session.assert_exit(0);
 }
 
@@ -84,23 +82,25 @@ fn a_burst_of_keys_is_read_completely() {
 
 #[test]
 fn terminal_reports_are_not_read_as_keys() {
-    // Sequences split across reads, with `q` wherever a byte could be mistaken for a key.
-    let cut_after_escape = [&b"\x1b[24~".repeat(204), &b"\x1bOz\x1b]11;q;q\x07"[..]].concat();
-    let cases: &[&[&[u8]]] = &[
-        &[b"\x1b[<0;0;0M"],
-        &[b"\x1b]11;rgb:ffff/", b"q;ffff\x1b", b"\\"],
-        &[&cut_after_escape],
-        &[b"\x1bP>|q;", b"XTerm(q)\x1b\\"],
-        &[b"\x1b[200~q;", b"\x03q\x1b[201~"],
+    // Each sequence has `q` wherever a byte could be mistaken for a key, and is split across two reads.
+    let cases: &[[&[u8]; 2]] = &[
+        [b"\x1b[<0;0;0M", b""],
+        [b"\x1b]11;rgb:ffff/", b"q;ffff\x1b\\"],
+        [b"\x1b]11;rgb:ffff/q;ffff\x1b", b"\\"],
+        [b"\x1bOz\x1b", b"]11;q;q\x07"],
+        [b"\x1bP>|q;", b"XTerm(q)\x1b\\"],
+        [b"\x1b[200~q;", b"\x03q\x1b[201~"],
         // No punctuation quits, on any keyboard layout.
-        &[b"!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~"],
-        &["\u{37e}\u{387}\u{60c}\u{61b}\u{5be}\u{a3}".as_bytes()],
+        [b"!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~", b""],
+        ["\u{37e}\u{387}\u{60c}\u{61b}\u{5be}\u{a3}".as_bytes(), b""],
     ];
     let mut session = Session::new().start();
-    for (case, part) in cases.iter().flat_map(|case| case.iter().map(move |part| (case, part))) {
-        session.send(part);
+    for [first_read, second_read] in cases {
+        // The program reads 1,024 bytes at once. Pasted text fills the first read, so that no pause is needed to end it.
+        let padding = format!("\x1b[200~{}\x1b[201~", " ".repeat(1_024 - 12 - first_read.len()));
+        session.send(&[padding.as_bytes(), first_read, second_read].concat());
         session.wait_until_read();
-        assert_eq!(session.status(), None, "{case:?}");
+        assert_eq!(session.status(), None, "{first_read:?}");
     }
     // An earlier quit would have given a different status.
     session.send(CTRL_C);

@@ -26,8 +26,6 @@ fn the_projector_counts_seats_and_survives_a_contained_panic() {
     shows(&session, "2 seats");
     assert!(!session.written().contains("panic"));
 
-    session.send(b"q");
-    shows(&session, "Press q again");
-    session.send(b"q");
+    session.quit_and_confirm();
     session.assert_exit(0);
 }

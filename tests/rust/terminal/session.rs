@@ -216,6 +216,15 @@ impl Session {
         keyboard.write_all(keys).expect("to send the keys");
     }
 
+    /// Presses `q`, and answers the question that follows.
+    pub(crate) fn quit_and_confirm(&mut self) {
+        self.send(b"q");
+        wait_for("the question", || self.screen().split_whitespace().collect::<String>().contains("Pressqagain"));
+        // After some shorter gaps the key counts as held, and after no longer one.
+        thread::sleep(Duration::from_millis(700));
+        self.send(b"q");
+    }
+
     /// Writes to the program's terminal, as another process might.
     pub(crate) fn print_stray_output(&self, bytes: &[u8]) {
         fs::write(format!("/proc/{}/fd/1", self.program), bytes).expect("its terminal");
