@@ -2,14 +2,14 @@
 
 use std::fmt::{self, Write};
 
-use super::summary::{answered, footer_lines, outcome_label, setup_lines, verdict_word};
+use super::summary::{VerdictLabel, answered, footer_lines, outcome_label, setup_lines};
 use super::{build_string, truncated_name};
 use crate::judgement::caveat;
 use crate::model::Text;
 use crate::model::task::money;
 use crate::model::text::capital;
 use crate::sim::KeyReuse;
-use crate::trace::{Trace, Verdict};
+use crate::trace::Trace;
 
 /// The same as [`summary::text`](super::summary::text), as one table of runs and one of the key-reuse check, which
 /// sends one key with two amounts.
@@ -25,8 +25,10 @@ fn write(out: &mut impl Write, runs: &[Trace], key_reuse: &KeyReuse) -> fmt::Res
         let scenario = run.scenario();
         let fault = cell(&truncated_name(&scenario.fault.name));
         let strategy = cell(&truncated_name(&scenario.strategy.title()));
-        let word = verdict_word(run);
-        let verdict = if word == Verdict::ExactlyOnce.word() { word.to_owned() } else { format!("**{word}**") };
+        let verdict = match VerdictLabel::of(run) {
+            label @ VerdictLabel::Ok => label.word().to_owned(),
+            VerdictLabel::Notable(word) => format!("**{word}**"),
+        };
         let verdict = match outcome_label(run) {
             Some(outcome) => format!("{verdict} ({outcome})"),
             None => verdict,
