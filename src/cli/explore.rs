@@ -315,8 +315,9 @@ fn exit_status(searches: &[(Option<Text>, Exploration)]) -> u8 {
     if searches.iter().any(|(_, search)| search.failure().is_some()) {
         return EXIT_FAILED;
     }
-    // A search that had to skip runs must not pass in CI. Its input is too large for a verdict.
-    let is_incomplete = searches.iter().any(|(_, search)| search.has_coverage_gap());
+    // A search that proves nothing must not pass in CI. Either it had to skip runs that were too large, or the probe has
+    // found a failure that no run reproduces.
+    let is_incomplete = searches.iter().any(|(_, search)| search.coverage_gap().is_some());
     if is_incomplete { EXIT_BAD_INPUT } else { EXIT_OK }
 }
 

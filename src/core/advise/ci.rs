@@ -105,7 +105,7 @@ impl CiSearch {
 
         if search.failure().is_some() {
             SearchVerdict::Fail
-        } else if search.has_coverage_gap() {
+        } else if search.coverage_gap().is_some() {
             SearchVerdict::Incomplete
         } else {
             SearchVerdict::Pass

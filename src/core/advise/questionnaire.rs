@@ -24,7 +24,7 @@ use crate::model::strategy::{KeySource, OnExhausted, Survival, Verify};
 use crate::model::{Contract, Fault, FaultPlan, Scenario, SimDuration, Strategy, Task, Text, json};
 use crate::recipe::vendor;
 pub use spec::{
-    all_questions, answer_index_in, answer_text_in, is_same_spec, questions_on_screen, retention_answer,
+    all_questions, answer_id_in, answer_index_in, answer_text_in, is_same_spec, questions_on_screen, retention_answer,
     spec_with_answers,
 };
 pub(super) use spec::{described_scenario, unlisted_restarts};
@@ -35,21 +35,21 @@ pub(super) const CUSTOM_SERVICE_NAME: &str = "your-service";
 /// The ID of "Which idempotency key does your client send?"
 pub(super) const CLIENT_KEY: &str = "client-key";
 /// The ID of "Does your client run a lookup before it retries?"
-pub(super) const LOOKUP: &str = "looks";
+pub(super) const LOOKUP: &str = "verify";
 /// The ID of "How many attempts does your client make, and what then?"
-pub(super) const ATTEMPTS: &str = "tries";
+pub(super) const ATTEMPTS: &str = "attempts";
 /// The ID of "What is the timeout, and does an SDK or proxy retry on its own?"
-pub(super) const TIMEOUT: &str = "waits";
+pub(super) const TIMEOUT: &str = "timeout";
 /// The ID of "Can the whole task be started again?"
-pub(super) const RESTARTS: &str = "above";
+pub(super) const RESTARTS: &str = "restarts";
 /// The ID of "How long does the service keep a key?", which also accepts any duration as its answer.
-pub const RETENTION: &str = "kept";
+pub const RETENTION: &str = "retention";
 /// The ID of "Does the service accept an idempotency key?"
 pub(super) const KEY_SUPPORT: &str = "keys";
 /// The ID of "How does the service respond to a key it has seen before?"
 pub(super) const REPEAT: &str = "repeat";
 /// The ID of "What if a retry arrives while the first request is running?"
-pub(super) const CONCURRENT: &str = "running";
+pub(super) const CONCURRENT: &str = "concurrent";
 /// The ID of "Can a client look up a charge?"
 pub(super) const LOOKUP_SUPPORT: &str = "lookup";
 /// The IDs of the questions on what the service does with a key.
@@ -58,7 +58,7 @@ const KEY_HANDLING: [&str; 3] = [RETENTION, REPEAT, CONCURRENT];
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Question {
-    /// Its name on the command line.
+    /// Its name on the command line and in JSON output.
     pub id: String,
     /// A short heading, such as "Key retention".
     pub label: Text,
@@ -70,7 +70,7 @@ pub struct Question {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Answer {
-    /// Its name on the command line.
+    /// Its name on the command line and in JSON output.
     pub id: String,
     /// The text that the user picks, such as "24 hours".
     pub say: Text,

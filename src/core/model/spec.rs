@@ -49,6 +49,9 @@ impl RunSpec {
     /// Applies the scenario's circumstances.
     pub fn from_scenario(scenario: impl Into<Arc<Scenario>>) -> Self {
         let mut scenario = scenario.into();
+        if scenario.contract.has_unresolved_notes() {
+            Arc::make_mut(&mut scenario).contract.resolve_notes();
+        }
         if scenario.circumstances.is_empty() {
             return Self { is_bare: scenario.is_bare(), settings: scenario, base: None };
         }

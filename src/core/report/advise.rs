@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use crate::advise::Advice;
 use crate::advise::Remedy;
 use crate::advise::ci::CiSearch;
-use crate::advise::questionnaire::{all_questions, answer_index_in};
+use crate::advise::questionnaire::{all_questions, answer_id_in};
 use crate::advise::ticket::{Ticket, TicketLine, TicketVerdict};
 use crate::lesson::outline::code_outline;
 use crate::recipe;
@@ -233,8 +233,7 @@ fn tool_and_contract(advice: &Advice) -> String {
 /// The advice as JSON. `has_no_answers` means that the user gave no answers, so the listed ones are assumed.
 pub fn json(advice: &Advice, file: &str, has_no_answers: bool) -> String {
     let answer_ids = all_questions().into_iter().map(|question| {
-        let answer_id =
-            answer_index_in(&question, advice.answered_spec()).map(|index| question.answers[index].id.clone());
+        let answer_id = answer_id_in(&question, advice.answered_spec());
         (question.id, answer_id)
     });
     let current_policy = &advice.current;

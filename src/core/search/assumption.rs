@@ -35,7 +35,6 @@ use strum::{IntoStaticStr, VariantArray};
 
 use crate::model::SimDuration;
 use crate::model::contract::KeyRecording;
-use crate::model::contract::StoredOutcomes;
 use crate::model::effect::Effect;
 use crate::model::spec::RunSpec;
 use crate::model::strategy::KeySource;
@@ -288,13 +287,6 @@ pub(crate) fn resends_key(run: &RunSpec) -> bool {
         KeySource::PerRun | KeySource::PerIntent | KeySource::Hashed => true,
         KeySource::Pinned(pin) => !pin.sends_once(),
     })
-}
-
-/// Whether the client relies on a service that claims a key first, and keeps it if an error follows the effect.
-pub(crate) fn relies_on_key_after_error(run: &RunSpec) -> bool {
-    let contract = &run.settings().contract;
-    let is_claimed_first = contract.recorded == KeyRecording::Before && contract.stores == StoredOutcomes::Successes;
-    contract.stores_keys() && is_claimed_first && resends_key(run)
 }
 
 /// The harm of each failed assumption: one line for the first, and one for all others.

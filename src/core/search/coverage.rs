@@ -11,6 +11,7 @@ use strum::VariantArray as _;
 use super::bounds::{Bounds, Delays, FaultKind, delay_limit};
 use super::extra::{Trigger, ordinary};
 use super::hazard::{Hazard, single_fault_plan};
+use super::probe_notes::resends_after_unmeasured_error;
 use super::safety::ExtraRuns;
 use super::walk::every_plan_while;
 use crate::model::SimDuration;
@@ -20,6 +21,9 @@ use crate::model::number::counted;
 use crate::model::spec::RunSpec;
 use crate::model::strategy::Verify;
 use crate::trace::{EventKind, Message, OutcomeKind, Payload};
+
+const UNMEASURED_ERROR: &str =
+    "errors after the effect at this service (probe with --count, and a --failing-data that writes before it fails)";
 
 /// The same bounds without the faults that deliver a request more than once: a copy, or a queue's redelivery
 /// (`Leased`).
@@ -144,7 +148,11 @@ pub(crate) fn untested_given_stated_fault(
     bounds: &Bounds,
     extra: &ExtraRuns,
 ) -> String {
-    let mut names: Vec<String> = main_gaps(spec, bounds, extra).into_iter().map(str::to_owned).collect();
+    let mut names = Vec::new();
+    if resends_after_unmeasured_error(spec) {
+        names.push(UNMEASURED_ERROR.to_owned());
+    }
+    names.extend(main_gaps(spec, bounds, extra).into_iter().map(str::to_owned));
     // If the bounds allow no fault, the list starts with "any injected fault", which covers all kinds and delays.
     if bounds.faults > 0 {
         names.extend(untested_faults(spec, bounds, extra).map(|hazard| name_of_fault(hazard, spec, stated_fault)));

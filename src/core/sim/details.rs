@@ -11,7 +11,7 @@ use crate::trace::Response;
 pub fn sources(contract: &Contract) -> (Option<String>, Option<String>) {
     let Some(source) = &contract.source else { return (None, None) };
     let retrieved = format!("Retrieved {} from {}", source.read, source.address);
-    let gaps: Vec<&str> = source.unsaid.iter().map(|text| &**text).collect();
+    let gaps: Vec<String> = source.unsaid.iter().map(ToString::to_string).collect();
     let assumptions = if gaps.is_empty() { None } else { Some(format!("Not documented: {}.", gaps.join("; "))) };
     (Some(retrieved), assumptions)
 }

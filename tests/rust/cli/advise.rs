@@ -16,9 +16,19 @@ fn an_unanswered_retention_is_a_guess_that_changes_only_the_advice() {
     let advice = advice_with("");
 
     assert_eq!(advice["safe"], true);
-    assert_eq!(advice["answers"]["kept"], "forever");
+    assert_eq!(advice["answers"]["retention"], "forever");
     assert_eq!(advice["recipe"]["strategy"]["keyLifetime"], "0s");
     assert_eq!(run_on_file("check --strict", &advice["recipe"]).0, 0);
+}
+
+#[test]
+fn the_json_names_each_answer_as_it_was_given() {
+    let answers = ["retention=30m", "retention=not-sure", "concurrent=wait", "lookup=stale", "restarts=state-saved"];
+    for answer in answers {
+        let (question, name) = answer.split_once('=').unwrap();
+
+        assert_eq!(advice_with(&format!("--answer {answer}"))["answers"][question], name);
+    }
 }
 
 #[test]

@@ -17,7 +17,7 @@ struct Invocation {
 }
 
 /// Intended differences, as the release, a part of the command, and the changed fields.
-const CORRECTIONS: [(&str, &str, &[&str]); 11] = [
+const CORRECTIONS: [(&str, &str, &[&str]); 12] = [
     // The two releases spell this value differently in their output. Both spellings are still read.
     ("bb32724", "", &[r#".onExhausted: was "failed", is "fail""#]),
     // The second release judges each task separately.
@@ -46,6 +46,21 @@ const CORRECTIONS: [(&str, &str, &[&str]); 11] = [
     ),
     // The field only approximated `recipe`. Upgrading has the step.
     ("a3f025d90", "advise", &[".scenario: removed"]),
+    // The questions and answers have the names that `--help` shows. Upgrading maps the earlier ones to them.
+    (
+        "53ded694e",
+        "advise",
+        &[
+            ".answers.kept: removed",
+            ".answers.running: removed",
+            ".answers.looks: removed",
+            ".answers.tries: removed",
+            ".answers.waits: removed",
+            ".answers.above: removed",
+            r#".answers.lookup: was "alike", is "by-arguments""#,
+            r#".answers.repeat: was "answer", is "replay""#,
+        ],
+    ),
 ];
 
 fn is_correction(release: &str, command: &str, change: &str) -> bool {

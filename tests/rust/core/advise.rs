@@ -120,7 +120,7 @@ fn every_answer_reads_back_as_given_under_every_contract() {
         for question in &all {
             for (n, answer) in question.answers.iter().enumerate() {
                 let applied = applied(answer, &default_scenario(contract.clone()));
-                if (question.id.as_str(), answer.id.as_str()) == ("looks", "by-key") {
+                if (question.id.as_str(), answer.id.as_str()) == ("verify", "by-key") {
                     assert!(applied.is_none(), "a client without a key cannot look it up");
                     continue;
                 }
@@ -135,7 +135,7 @@ fn every_answer_reads_back_as_given_under_every_contract() {
 fn a_preset_contract_keeps_its_name_until_an_answer_changes_it() {
     let stripe = default_scenario(Contract::preset("stripe-v1").expect("a preset"));
     assert_eq!(questions()[1].answer_text(&stripe), "24 hours");
-    let other = answered(&stripe, "kept", "30d");
+    let other = answered(&stripe, "retention", "30d");
     assert_eq!(other.contract.name.as_str(), "your-service");
     // Changing an answer and changing it back restores the name.
     let mut app = App::new(&stripe, LessonState::built_in(), Appearance::default()).expect("a short run");
@@ -158,10 +158,10 @@ fn the_verdict_and_the_fix_agree_with_a_deeper_exhaustive_search() {
     };
     let cases = [
         ("keyed", &[("client-key", "none")][..]),
-        ("stripe-v1", &[("client-key", "per-attempt"), ("tries", "three-asks")]),
+        ("stripe-v1", &[("client-key", "per-attempt"), ("attempts", "3-then-escalate")]),
         ("keyed", &[("client-key", "per-intent")]),
-        ("keyed", &[("client-key", "per-run"), ("above", "restart")]),
-        ("github-create-issue", &[("looks", "alike")]),
+        ("keyed", &[("client-key", "per-run"), ("restarts", "state-lost")]),
+        ("github-create-issue", &[("verify", "by-arguments")]),
     ];
     for (contract, answers) in effort::sampled(cases, 5) {
         let scenario = default_scenario(Contract::preset(contract).expect("a preset"));
@@ -192,12 +192,15 @@ fn the_verdict_and_the_fix_agree_with_a_deeper_exhaustive_search() {
 /// An SDK absorbs two lost responses, after which the client still retries with a new key.
 #[test]
 fn sdk_retries_do_not_hide_an_unsafe_client() {
-    let cases =
-        [("sdk-key", "per-attempt", false), ("sdk-no-key", "per-attempt", false), ("sdk-key", "per-intent", true)];
+    let cases = [
+        ("sdk-retries-with-key", "per-attempt", false),
+        ("sdk-retries-without-key", "per-attempt", false),
+        ("sdk-retries-with-key", "per-intent", true),
+    ];
     for (waits, key, is_safe) in effort::sampled(cases, 3) {
         let scenario = default_scenario(Contract::preset("keyed").expect("a preset"));
-        let scenario = answered(&scenario, "tries", "three-asks");
-        let advice = advise(&answered(&answered(&scenario, "client-key", key), "waits", waits));
+        let scenario = answered(&scenario, "attempts", "3-then-escalate");
+        let advice = advise(&answered(&answered(&scenario, "client-key", key), "timeout", waits));
         assert_eq!(advice.is_safe(), is_safe, "{waits} {key}: {}", verdict(&advice));
         if is_safe {
             continue;
@@ -246,8 +249,13 @@ fn a_policy_that_is_always_refused_is_not_safe() {
     let fixed = fixed_strategy(&advice);
     assert!(fixed.key.pin_options().is_some());
     // Nor is it the least harmful policy.
-    let both =
-        [("keys", "required"), ("running", "both"), ("lookup", "no"), ("repeat", "conflict"), ("above", "restart")];
+    let both = [
+        ("keys", "required"),
+        ("concurrent", "both-run"),
+        ("lookup", "no"),
+        ("repeat", "conflict"),
+        ("restarts", "state-lost"),
+    ];
     let summary = |answers: &[(&str, &str)]| {
         let scenario =
             answers.iter().fold(default_scenario(Contract::default()), |of, (ask, answer)| answered(&of, ask, answer));
@@ -262,7 +270,8 @@ fn a_policy_that_is_always_refused_is_not_safe() {
         fix_summary(&advice)
     );
     // The output names what the CI check leaves out.
-    let text = advice_report::text(&summary(&[("keys", "no"), ("above", "restart")]), "mine.json", ReportLength::Full);
+    let text =
+        advice_report::text(&summary(&[("keys", "no"), ("restarts", "state-lost")]), "mine.json", ReportLength::Full);
     assert!(text.contains("The search leaves out copied requests"), "{text}");
 }
 
@@ -330,22 +339,32 @@ fn races_restarts_and_sdk_retries_are_taken_into_account() {
         let scenario = default_scenario(Contract::preset("keyed").expect("a preset"));
         advise(&narrowed(answers.iter().fold(scenario, |scenario, (ask, text)| answered(&scenario, ask, text))))
     };
-    let racing = advice(&[("running", "both"), ("client-key", "per-intent")]);
+    let racing = advice(&[("concurrent", "both-run"), ("client-key", "per-intent")]);
     assert!(!racing.is_safe(), "{}", verdict(&racing));
     let keyed = [("repeat", "conflict"), ("client-key", "per-intent")];
-    let restarted = advice(&[&keyed[..], &[("lookup", "no"), ("above", "restart"), ("tries", "three-asks")]].concat());
+    let restarted = advice(
+        &[&keyed[..], &[("lookup", "no"), ("restarts", "state-lost"), ("attempts", "3-then-escalate")]].concat(),
+    );
     assert_ne!(
         Advice::judge(&restarted.recommended_spec(), &NEVER).current.never_works,
         Some(retryscope::trace::OutcomeKind::FalseFailure)
     );
-    let resent = advice(&[&keyed[..], &[("waits", "sdk-no-key"), ("lookup", "no"), ("tries", "once-asks")]].concat());
+    let resent = advice(
+        &[&keyed[..], &[("timeout", "sdk-retries-without-key"), ("lookup", "no"), ("attempts", "1-then-escalate")]]
+            .concat(),
+    );
     let summary = fix_summary(&resent);
     assert!(summary.contains("Turn off the SDK's retries"), "{summary}");
 }
 
 #[test]
 fn a_recommendation_works_without_faults_and_adds_no_restarts() {
-    let answers = [("waits", "sdk-no-key"), ("above", "restart"), ("above", "queue"), ("tries", "once")];
+    let answers = [
+        ("timeout", "sdk-retries-without-key"),
+        ("restarts", "state-lost"),
+        ("restarts", "queue"),
+        ("attempts", "1-then-fail"),
+    ];
     let cases = ["stripe-v1", "github-create-issue"].map(|contract| answers.map(|answer| (contract, answer)));
     for (contract, (asked, answer)) in effort::sampled(cases.into_iter().flatten().rev(), 6) {
         let contract = Contract::preset(contract).expect("a preset");
@@ -387,7 +406,7 @@ fn harmful_policy_behavior_is_removed() {
 #[test]
 fn key_settings_of_a_service_without_keys_do_not_hide_the_fix() {
     let scenario = default_scenario(Contract::preset("github-create-issue").expect("a preset"));
-    let scenario = answered(&answered(&scenario, "kept", "30m"), "running", "both");
+    let scenario = answered(&answered(&scenario, "retention", "not-sure"), "concurrent", "both-run");
     let advice = advise(&scenario);
     assert!(position(&advice, "add support for idempotency keys").is_some(), "{}", fix_summary(&advice));
     assert_eq!(
@@ -399,7 +418,8 @@ fn key_settings_of_a_service_without_keys_do_not_hide_the_fix() {
 
 #[test]
 fn a_fix_can_need_two_service_changes() {
-    let scenario = answered(&answered(&default_scenario(Contract::default()), "kept", "30m"), "running", "both");
+    let scenario =
+        answered(&answered(&default_scenario(Contract::default()), "retention", "not-sure"), "concurrent", "both-run");
     let advice = advise(&scenario);
     let summary = fix_summary(&advice);
     let items = advice.ticket().checklist();
@@ -426,7 +446,7 @@ fn a_slow_service_calls_for_a_longer_timeout_or_escalation() {
 #[test]
 fn the_checklist_omits_items_that_do_not_apply() {
     let scenario = default_scenario(Contract::preset("stripe-v1").expect("a preset"));
-    let once = answered(&answered(&scenario, "tries", "once-asks"), "client-key", "per-intent");
+    let once = answered(&answered(&scenario, "attempts", "1-then-escalate"), "client-key", "per-intent");
     let items = advise(&once).ticket().checklist().join(" ");
     // Even with one attempt, a restart sends the key again. A procedure that resends allows two sends.
     assert!(items.contains("under 23 hours old") && items.contains("Send at most 2 times in"), "{items}");
@@ -521,7 +541,7 @@ fn the_printed_advice_has_a_checklist_a_counterexample_and_a_working_ci_command(
         "--answer",
         "keys=no",
         "--answer",
-        "above=restart",
+        "restarts=state-lost",
         "--answer",
         "lookup=no",
         "--format",
@@ -529,7 +549,8 @@ fn the_printed_advice_has_a_checklist_a_counterexample_and_a_working_ci_command(
     ]);
     assert!(text.contains("The search leaves out copied requests"), "{text}");
     // The order of the answers does not matter.
-    let answers = ["--answer", "looks=by-key", "--answer", "client-key=per-intent", "--answer", "tries=three-asks"];
+    let answers =
+        ["--answer", "verify=by-key", "--answer", "client-key=per-intent", "--answer", "attempts=3-then-escalate"];
     let (json, _, status) = retryscope(&[&["advise", "--format", "json"], &answers[..]].concat());
     let form: serde_json::Value = serde_json::from_str(&json).expect("JSON");
     assert_eq!((status, &form["safe"], &form["answers"]["client-key"]), (Some(0), &true.into(), &"per-intent".into()));
@@ -537,7 +558,7 @@ fn the_printed_advice_has_a_checklist_a_counterexample_and_a_working_ci_command(
     let (text, _, status) = retryscope(&["advise"]);
     assert!(status == Some(0) && text.contains("twice\nNo answers were given"), "{text}");
     assert!(text.contains("retryscope check retries.json"), "the text has the CI command, too: {text}");
-    let (_, err, _) = retryscope(&["advise", "--answer", "looks=by-key"]);
+    let (_, err, _) = retryscope(&["advise", "--answer", "verify=by-key"]);
     assert!(err.contains("try adding --answer client-key=pinned"), "{err}");
     let (_, err, status) = retryscope(&["advise", "--answer", "client-key=\u{1b}[31m"]);
     assert_eq!(status, Some(2));
@@ -625,7 +646,7 @@ fn the_screen_lists_every_choice_of_the_current_question() {
 
 #[test]
 fn a_key_hashed_from_reworded_arguments_is_not_safe_and_gets_the_recipe() {
-    let start = answered(&default_scenario(Contract::default()), "tries", "three-asks");
+    let start = answered(&default_scenario(Contract::default()), "attempts", "3-then-escalate");
     let hashed = answered(&start, "client-key", "hashed");
     let advice = advise(&hashed);
     assert_eq!(advice.counterexample().expect("a run").simulate().expect("a short run").ledger().len(), 2);
@@ -657,11 +678,17 @@ fn a_claim_of_safety_names_a_reworded_retry_and_the_key_retention() {
     let same_arguments = "Safe, if every retry has the first call's exact arguments";
     for (answers, parts) in [
         (&[][..], ["a restart and a reworded retry", "assumes that keys never expire."]),
-        (&[("kept", "24h")], ["a restart and a reworded retry", "takes over 1 hour can outlive its key"]),
-        (&[("client-key", "per-intent"), ("tries", "three-asks")], [same_arguments, "other crashes, reworded retries"]),
-        (&[("client-key", "per-intent"), ("tries", "once-asks")], [same_arguments, "other crashes, reworded retries"]),
+        (&[("retention", "24h")], ["a restart and a reworded retry", "takes over 1 hour can outlive its key"]),
         (
-            &[("client-key", "per-run"), ("tries", "three-asks"), ("above", "resume")],
+            &[("client-key", "per-intent"), ("attempts", "3-then-escalate")],
+            [same_arguments, "other crashes, reworded retries"],
+        ),
+        (
+            &[("client-key", "per-intent"), ("attempts", "1-then-escalate")],
+            [same_arguments, "other crashes, reworded retries"],
+        ),
+        (
+            &[("client-key", "per-run"), ("attempts", "3-then-escalate"), ("restarts", "state-saved")],
             ["Safe, if no second worker", "never expire"],
         ),
     ] {
@@ -703,10 +730,10 @@ fn may_resend_to(contract: &Contract) -> bool {
 }
 
 static SERVICES: LazyLock<Vec<Scenario>> = LazyLock::new(|| {
-    combinations(default_scenario(Contract::default()), &["keys", "kept", "repeat", "running", "lookup"])
+    combinations(default_scenario(Contract::default()), &["keys", "retention", "repeat", "concurrent", "lookup"])
 });
 static CLIENTS: LazyLock<Vec<Scenario>> = LazyLock::new(|| {
-    combinations(default_scenario(Contract::default()), &["client-key", "looks", "tries", "waits", "above"])
+    combinations(default_scenario(Contract::default()), &["client-key", "verify", "attempts", "timeout", "restarts"])
 });
 
 /// Every service with every client. The recipe does not depend on a search, so one result stands in for all, and each
@@ -820,7 +847,7 @@ fn a_service_without_keys_is_sent_to_once_until_it_has_changed() {
 
 #[test]
 fn a_correct_client_keeps_its_key_and_its_retries_if_keys_expire_early() {
-    let answers = [("kept", "30m"), ("client-key", "per-intent"), ("tries", "three-asks")];
+    let answers = [("retention", "not-sure"), ("client-key", "per-intent"), ("attempts", "3-then-escalate")];
     let start = default_scenario(Contract::default());
     let advice = advise(&answers.iter().fold(start, |of, (ask, answer)| answered(&of, ask, answer)));
     let lines = advice.ticket().fix_lines("- ");
@@ -861,7 +888,7 @@ fn explore_reports_a_known_duplicate_although_the_whole_search_is_too_large() {
 #[test]
 #[ignore = "slow: it judges a client"]
 fn the_printed_advice_says_to_pin_the_key_once_and_repeats_no_line() {
-    let all = combinations(default_scenario(Contract::default()), &["client-key", "kept"]);
+    let all = combinations(default_scenario(Contract::default()), &["client-key", "retention"]);
     for scenario in effort::sampled(all, 11) {
         let advice = advise(&scenario);
         let items = advice.ticket().checklist();

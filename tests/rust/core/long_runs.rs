@@ -67,7 +67,7 @@ fn a_skipped_crash_does_not_hide_the_crash_of_another_agent() {
     let run = spec(&json!({"strategy": {"key": "per-run"}, "fault": "none", "contract": "primer", "others": [second]}));
 
     let search = run.exploration(Bounds { calls: 1, faults: 1, ..Bounds::default() }, Forbid::USUAL.to_vec());
-    assert!(search.has_coverage_gap());
+    assert!(search.coverage_gap().is_some());
     assert_eq!(search.extra_runs().after_crash(), Some(OutcomeKind::QuietDuplicate));
 }
 
@@ -79,7 +79,7 @@ fn a_skipped_exhaustion_does_not_hide_a_shorter_one() {
     let run = spec(&file);
 
     let search = run.exploration(Bounds::default(), Forbid::USUAL.to_vec());
-    assert!(search.has_coverage_gap());
+    assert!(search.coverage_gap().is_some());
     assert_eq!(search.failure().unwrap().counterexample.kind, OutcomeKind::FalseSuccess);
 }
 

@@ -53,7 +53,7 @@ fn generated_answers() -> impl Iterator<Item = Answered> {
         let mut answers = Vec::new();
         for asked in &questions {
             let Some(answer) = asked.answers.get(random.random_range(0..asked.answers.len() * 3 / 2)) else { continue };
-            if asked.id == "kept" {
+            if asked.id == "retention" {
                 is_retention_guessed = answer.say.contains("not sure");
             }
             answers.push(answer);
@@ -496,8 +496,8 @@ fn the_person_also_waits_for_a_search_unless_its_lag_is_stated() {
         ),
         ("github-create-issue", "", "1 hour for late requests, plus the longest time that a new issue takes"),
         ("paypal", "", "4 hours for late requests."),
-        ("stripe-v1", "lookup=old", "2 hours for late requests."),
-        ("stripe-v1", "lookup=alike", "1 hour for late requests."),
+        ("stripe-v1", "lookup=stale", "2 hours for late requests."),
+        ("stripe-v1", "lookup=by-arguments", "1 hour for late requests."),
     ] {
         let text = report(contract, answers);
 

@@ -4,11 +4,12 @@ use retryscope_core::advise::Advice;
 use retryscope_core::advise::questionnaire::{all_questions, retention_answer, spec_with_answers};
 use retryscope_core::model::spec::RunSpec;
 use retryscope_core::search::fix::NEVER;
-use retryscope_core::search::{Bounds, Forbid};
+use retryscope_core::search::{Bounds, Forbid, probe_notes};
 use serde_json::json;
 use strum::VariantArray as _;
 
 use super::*;
+use crate::probe::judge::Finding;
 
 /// A probe in which only this check has this finding.
 fn report(check: Check, finding: Finding) -> Report {
@@ -43,7 +44,7 @@ fn passes_explore(run: &RunSpec) -> bool {
     while !search.is_done() {
         search.advance(usize::MAX, || false);
     }
-    search.failure().is_none() && !search.has_coverage_gap()
+    search.failure().is_none() && search.coverage_gap().is_none()
 }
 
 /// Whether the recommended client resends.
@@ -109,7 +110,7 @@ fn only_a_retention_beyond_the_measured_expiry_forbids_resending() {
 
 #[test]
 fn no_answer_about_the_service_removes_a_failure_that_0_2_0_saved() {
-    let note = format!("disconnect: {}", probe_notes::LIKE_CRASH);
+    let note = "disconnect: failed; approximated as a service crash, which explore injects by default";
     let source = json!({ "address": "POST /orders", "read": "2027-01-05", "unsaid": [note] });
     let contract = serde_json::from_value(json!({ "recorded": "before", "source": source })).unwrap();
     let file = json!({ "strategy": "pinned-key", "fault": "none", "contract": Contract::clone(&contract) });
@@ -120,4 +121,33 @@ fn no_answer_about_the_service_removes_a_failure_that_0_2_0_saved() {
 
         assert!(probe_notes::doubt_from_probe(&answered).is_some(), "{}", answer.id);
     }
+}
+
+#[test]
+fn no_later_retention_hides_an_expiry_that_0_2_0_saved_without_its_wait() {
+    let notes = ["retention: keys may expire sooner than the tested wait"];
+    let source = json!({ "address": "POST /orders", "read": "2027-01-05", "unsaid": notes });
+    let contract = serde_json::from_value(json!({ "retention": "10m", "source": source })).unwrap();
+
+    assert!(probe_notes::doubt_from_probe(&client(&contract, "4m", "24h")).is_some());
+    assert!(probe_notes::doubt_from_probe(&client(&contract, "4m", "10m")).is_none());
+}
+
+#[test]
+fn every_note_is_saved_as_it_was_read() {
+    let notes = json!([
+        "key retention (a guess)",
+        "key retention (stated by the user)",
+        "history: failed in a way that a contract cannot express",
+        "restart: failed; approximated as a service crash, which explore injects by default",
+        "disconnect: a key was still locked when the probe stopped waiting",
+        "retention: keys may expire sooner than the tested wait of 10m",
+        "after-error: not measured; assumed to pass",
+        "replay: not measured; keys are assumed to be ignored",
+    ]);
+
+    let parsed: Vec<Note> = serde_json::from_value(notes.clone()).unwrap();
+
+    assert_eq!(parsed.iter().filter(|note| matches!(note, Note::Remark(_))).count(), 1);
+    assert_eq!(json!(parsed), notes);
 }
