@@ -42,6 +42,8 @@ use progress::ProgressTracker;
 pub use report::{Format, Report};
 use target::Target;
 
+pub use crate::http::client::MemoryNetwork;
+
 /// A validated probe of one endpoint.
 pub struct Probe {
     target: Target,
@@ -79,13 +81,23 @@ impl Probe {
                 tracker.report();
             }
         };
-        let observations = runtime.block_on(async {
+        let report = runtime.block_on(async {
             tokio::select! {
-                observations = Box::pin(checks::run(&self.target, &tracker)) => observations,
+                report = self.run_checks(&tracker) => report,
                 () = report_until_stopped => Err(Error::Interrupted),
             }
         });
         runtime.shutdown_background();
-        Ok(Report::new(&self.target, observations?))
+        report
+    }
+
+    /// Runs the checks on the caller's runtime, by whose clock the probe measures and waits.
+    pub async fn run_async(&self) -> Result<Report, Error> {
+        self.run_checks(&ProgressTracker::new(&mut |_| {})).await
+    }
+
+    async fn run_checks(&self, tracker: &ProgressTracker<'_>) -> Result<Report, Error> {
+        let observations = Box::pin(checks::run(&self.target, tracker)).await?;
+        Ok(Report::new(&self.target, observations))
     }
 }

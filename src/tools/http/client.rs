@@ -14,7 +14,7 @@ use hyper::client::conn::http1;
 use hyper::header::{HOST, HeaderMap, HeaderValue};
 use hyper::{Request, Response, Uri};
 use hyper_util::rt::TokioIo;
-use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::io::{AsyncRead, AsyncWrite, DuplexStream};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
@@ -83,11 +83,22 @@ pub(crate) fn parse_url(text: &str) -> Result<Uri, &'static str> {
     }
 }
 
+/// Replaces TCP with pipes in memory. A test runs its service behind one, so that both can share a simulated clock.
+#[derive(Clone)]
+pub struct MemoryNetwork(pub Arc<dyn Fn() -> DuplexStream + Send + Sync>);
+
+impl fmt::Debug for MemoryNetwork {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("MemoryNetwork")
+    }
+}
+
 /// Connects to one origin.
 #[derive(Clone, Debug)]
 pub(crate) struct Client {
     url: Uri,
     tls: Option<Arc<ClientConfig>>,
+    network: Option<MemoryNetwork>,
 }
 
 impl Client {
@@ -102,7 +113,11 @@ impl Client {
         } else {
             None
         };
-        Ok(Self { url: url.clone(), tls })
+        Ok(Self { url: url.clone(), tls, network: None })
+    }
+
+    pub(crate) fn with_network(self, network: Option<MemoryNetwork>) -> Self {
+        Self { network, ..self }
     }
 
     pub(crate) const fn url(&self) -> &Uri {
@@ -117,6 +132,10 @@ impl Client {
 
     /// Opens a connection with `TCP_NODELAY`, and completes the TLS handshake if there is one.
     pub(crate) async fn connect(&self) -> Result<Box<dyn Stream>, ClientError> {
+        if let Some(MemoryNetwork(connect)) = &self.network {
+            return Ok(Box::new(connect()));
+        }
+
         // A URL has an IPv6 address in brackets, as in `[::1]`.
         let host = self.url.host().unwrap_or_default().trim_matches(['[', ']']);
         let port = self.url.port_u16().unwrap_or(if self.tls.is_some() { 443 } else { 80 });

@@ -44,6 +44,8 @@ pub(super) struct Observations {
     pub(super) shortest_response_time: Duration,
     /// Whether each operation has a URL of its own, as in `PUT /orders/{{uuid}}`.
     pub(super) has_url_per_operation: bool,
+    /// Whether `reordered-json` found members to reorder. Otherwise it changed only the spacing.
+    pub(super) has_reordered_members: bool,
     pub(super) seed: u64,
 }
 

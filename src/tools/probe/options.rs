@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use clap::Args;
 use retryscope_core::model::SimDuration;
 
-use super::Check;
+use super::{Check, MemoryNetwork};
 
 const REQUEST: &str = "Request";
 const COUNTING: &str = "Counting effects";
@@ -121,4 +121,8 @@ pub struct Options {
     /// Check ids to skip, comma-separated
     #[arg(long, value_name = "IDS", value_delimiter = ',', hide_possible_values = true, help_heading = CHECKS)]
     pub skip: Vec<Check>,
+
+    /// No argument sets this.
+    #[arg(skip)]
+    pub network: Option<MemoryNetwork>,
 }

@@ -3,7 +3,9 @@
 //! The probe runs one [check](crate::probe) after another.
 
 use std::cell::{Cell, RefCell};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use tokio::time::Instant;
 
 use super::Check;
 use super::target::{Target, std_duration};

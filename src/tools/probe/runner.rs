@@ -12,11 +12,11 @@
 mod counting;
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tokio::sync::Barrier;
 use tokio::task::JoinSet;
-use tokio::time::{sleep, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::catalog::{LOCKED_RETRIES_MAX, RESERVE_REQUESTS};
 use super::observations::Observations;
@@ -144,7 +144,7 @@ impl<'a> Runner<'a> {
 
     /// Sends requests concurrently, waits for all of them, and records them in the order in which they left.
     pub(super) async fn send_batch(&mut self, batch: Vec<ScheduledRequest>) {
-        sleep_until(self.paused_until.into()).await;
+        sleep_until(self.paused_until).await;
 
         // Preparing may open an MCP session, so it is done before the delays start to run.
         let mut prepared = Vec::new();
@@ -165,7 +165,7 @@ impl<'a> Runner<'a> {
         let mut tasks = JoinSet::new();
         for (ScheduledRequest { role, request, send_mode, delay }, message) in batch.into_iter().zip(prepared) {
             tasks.spawn(async move {
-                sleep_until((start + delay).into()).await;
+                sleep_until(start + delay).await;
                 let raw = match message {
                     Ok(message) => message.send(send_mode, timeout).await,
                     Err(not_sent) => not_sent,
@@ -293,7 +293,7 @@ impl<'a> Runner<'a> {
         {
             // The times of an exchange are measured from the start of the probe.
             let responded_at = self.started + latest.ended_at;
-            sleep_until((responded_at + retry_after).into()).await;
+            sleep_until(responded_at + retry_after).await;
         }
     }
 }

@@ -125,6 +125,7 @@ pub(super) const fn std_duration(span: SimDuration) -> Duration {
 
 fn count_source(base: &Template, options: &Options) -> Result<Option<CountSource>, Error> {
     let pointer = options.pointer.as_deref().unwrap_or_default();
+    let timeout = options.timeout.map_or_default(std_duration);
     if !pointer.is_empty() && !pointer.starts_with('/') {
         return Err(Error::invalid("--pointer", "expected a JSON pointer, such as /total"));
     }
@@ -143,10 +144,10 @@ fn count_source(base: &Template, options: &Options) -> Result<Option<CountSource
         let mut count = Count::new(request, pointer).map_err(|_| Error::invalid("--count", expected))?;
         count.headers = count_headers(base, options)?;
         let client = checked_client("URL", &origin(url), options)?;
-        return Ok(Some(CountSource::HttpOrCommand(Counter::http(client, count))));
+        return Ok(Some(CountSource::HttpOrCommand(Counter::http(client, count).allowing(timeout))));
     }
     if let Some(command) = &options.count_command {
-        return Ok(Some(CountSource::HttpOrCommand(Counter::command(command, pointer))));
+        return Ok(Some(CountSource::HttpOrCommand(Counter::command(command, pointer).allowing(timeout))));
     }
     Ok(None)
 }
@@ -193,10 +194,11 @@ fn checked_client(option: &'static str, url: &str, options: &Options) -> Result<
     if !options.allow_remote && !is_loopback_host(host) {
         return Err(Error::Remote { host: host.to_owned() });
     }
-    Client::new(&url, options.ca_cert.as_deref()).map_err(|error| match error {
+    let client = Client::new(&url, options.ca_cert.as_deref()).map_err(|error| match error {
         ClientError::CaFile(problem) => Error::invalid("--ca-cert", problem),
         other => Error::invalid(option, other.to_string()),
-    })
+    })?;
+    Ok(client.with_network(options.network.clone()))
 }
 
 fn origin(url: &Uri) -> String {

@@ -12,13 +12,13 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fmt;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use hyper::Response;
 use hyper::body::Bytes;
 use serde_json::Value;
 use tokio::sync::{Barrier, Mutex};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::template::{Endpoint, McpFraming, Request, SessionKind};
 use super::trial::ExchangeResult;

@@ -5,7 +5,7 @@ use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpListener;
 use std::thread;
 
-use crate::probe::run::{probe, retryscope};
+use crate::probe::run::{NO_DEADLINES, probe_command, retryscope};
 use crate::probe::service::Service;
 
 /// The body of the probe's first request, and its standard error. The request is rejected, which ends the probe.
@@ -27,7 +27,7 @@ fn first_body(file: &[u8], options: &[&str]) -> (String, String) {
     });
     let service = Service::start(&[]);
     fs::write(service.dir.join("body"), file).unwrap();
-    let run = retryscope(&service, &[&["probe", &url, "-d", "@body"], options].concat());
+    let run = retryscope(&service, &[&["probe", &url, "-d", "@body"], NO_DEADLINES, options].concat());
     assert!(run.stderr.contains("the first plain request must succeed"), "{run:?}");
     (receiver.join().unwrap(), run.stderr)
 }
@@ -79,7 +79,7 @@ fn a_body_that_cannot_be_sent_as_meant_is_refused_before_any_write() {
     ];
     for (body, options, message) in cases {
         fs::write(service.dir.join("body"), body).unwrap();
-        let run = probe(&service, &[&["-d", "@body"], options]);
+        let run = probe_command(&service, &[&["-d", "@body"], options]);
         assert!(run.code == 2 && run.stderr.contains(message), "{run:?}");
     }
     assert_eq!(*service.connections.lock(), 0);

@@ -62,15 +62,13 @@ fn assert_told_apart(cases: impl Iterator<Item = Case>) {
 
         let run = match subject.defect {
             Defect::Quirks(quirks) => {
-                let service = Service::start(quirks);
+                let service = Service::new(quirks);
                 let run = probe(&service, &[DATA, COUNT, subject.options, skip]);
                 assert_eq!(run.json()["effects"], service.rows.lock().len(), "{subject:?}");
                 run
             }
             Defect::Mutation(mutation) => {
-                // The slow checks time their requests.
-                let style = if subject.slow_checks.is_empty() { Style::PLAIN } else { Style::SLOW };
-                differential::probe(mutation, style, &[COUNT, subject.options, skip].concat())
+                differential::probe(mutation, Style::PLAIN, &[COUNT, subject.options, skip].concat())
             }
         };
 
@@ -194,33 +192,48 @@ fn the_causes_of_a_key_that_is_not_found_again_are_told_apart() {
 }
 
 #[test]
+fn a_key_that_expires_during_a_stall_does_not_blame_several_workers() {
+    const EXPIRY: &[&str] = &["--retention=5s"];
+    let stalling = [
+        &[Quirk::ShortRetention, Quirk::Stalls][..],
+        &[Quirk::ShortRetention, Quirk::Stalls, Quirk::RefusesRepeats],
+        &[Quirk::ShortRetention, Quirk::Stalls, Quirk::ConstantResponse, Quirk::NoReplayMarker],
+    ];
+    in_parallel(stalling, |quirks| {
+        let run = probe(&Service::new(quirks), &[DATA, COUNT, EXPIRY, &[&skip_slow("")]]);
+
+        assert_eq!(run.with_status("fail"), "retention", "{quirks:?}\n{}", run.summary());
+        assert!(!run.json()["causes"].to_string().contains("worker"), "{quirks:?} {}", run.json()["causes"]);
+    });
+}
+
+#[test]
 fn workers_are_recognised_without_a_count() {
-    let run = probe(&Service::start(&[Quirk::Workers(2)]), &[DATA, &[&skip_slow("concurrent")]]);
+    let run = probe(&Service::new(&[Quirk::Workers(2)]), &[DATA, &[&skip_slow("concurrent")]]);
     assert!(run.check("replay")["cause"].as_str().unwrap().contains("several workers"), "{}", run.stdout);
 }
 
 #[test]
 fn separate_defects_keep_their_own_causes() {
     let options = ["--header=Authorization: ann", "--other-user=Authorization: bob", &skip_slow("concurrent")];
-    let run = probe(&Service::start(&[Quirk::NoLock, Quirk::SharedByUsers]), &[DATA, &options]);
+    let run = probe(&Service::new(&[Quirk::NoLock, Quirk::SharedByUsers]), &[DATA, &options]);
     let checks: Vec<_> =
         run.json()["causes"].as_array().unwrap().iter().map(|cause| cause["checks"].to_string()).collect();
     assert_eq!(checks, [r#"["concurrent"]"#, r#"["user-scope"]"#]);
 }
 
 #[test]
-fn the_text_shows_a_cause_once_and_the_progress_has_an_estimate() {
-    let run = probe(&Service::start(&[Quirk::IgnoresKey]), &[DATA, COUNT, &["--format", "text"]]);
+fn the_text_shows_a_cause_once() {
+    let run = probe(&Service::new(&[Quirk::IgnoresKey]), &[DATA, COUNT, &["--format", "text"]]);
     assert_eq!(run.stdout.matches("Usual cause").count(), 1, "{}", run.stdout);
     let words = run.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(words.contains(&format!("{} {}", recipe::PINNING_SUMMARY, recipe::STARTER_HINT)), "{}", run.stdout);
     assert!(run.stdout.contains("Also fails:  concurrent, ") && run.stdout.lines().count() <= 36, "{}", run.stdout);
-    assert!(run.stderr.contains("3 of 8: concurrent, about "), "{}", run.stderr);
 }
 
 #[test]
 fn writes_that_overwrite_each_other_are_named_without_advice_to_pin_a_key() {
-    let service = Service::start(&[Quirk::OverwritesRows]);
+    let service = Service::new(&[Quirk::OverwritesRows]);
 
     let run = probe(&service, &[DATA, COUNT, &["--format", "text", "--seed=1", &skip_slow("history")]]);
 
@@ -232,14 +245,14 @@ fn writes_that_overwrite_each_other_are_named_without_advice_to_pin_a_key() {
 #[test]
 fn a_retry_that_is_refused_like_a_changed_payload_is_not_blamed_on_a_lock() {
     let options = [r#"--other-data={"item":"lamp"}"#, &skip_slow("")];
-    let check = probe(&Service::start(&[Quirk::FingerprintsTime]), &[DATA, &options]).check("replay");
+    let check = probe(&Service::new(&[Quirk::FingerprintsTime]), &[DATA, &options]).check("replay");
     assert_eq!(check["defect"], "retry-fails", "{check}");
     assert!(check["cause"].to_string().contains("fingerprint includes a value that changes"), "{check}");
 }
 
 #[test]
 fn the_fix_for_a_stuck_key_does_not_release_a_key_that_had_an_effect() {
-    let service = Service::start(&[Quirk::StuckOnError, Quirk::WritesBeforeError]);
+    let service = Service::new(&[Quirk::StuckOnError, Quirk::WritesBeforeError]);
 
     let check = probe(&service, &[DATA, COUNT, OPTIONAL, &[&skip_slow("")]]).check("after-error");
 
@@ -249,7 +262,7 @@ fn the_fix_for_a_stuck_key_does_not_release_a_key_that_had_an_effect() {
 #[test]
 fn a_service_that_replays_to_every_payload_is_not_said_to_deduplicate_by_payload() {
     let options = [r#"--other-data={"item":"lamp"}"#, "--key=X-Unread-Key", &skip_slow("")];
-    let service = Service::start(&[Quirk::SharesEmptyKey, Quirk::IgnoresBody]);
+    let service = Service::new(&[Quirk::SharesEmptyKey, Quirk::IgnoresBody]);
     let check = probe(&service, &[DATA, &options]).check("new-key");
     assert!(check["cause"].to_string().contains("does not point to a single cause"), "{check}");
 }

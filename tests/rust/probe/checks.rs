@@ -1,15 +1,18 @@
 //! The status of each check, compared with the service's own rows.
 
-use crate::probe::run::{COUNT, DATA, OPTIONAL, in_parallel, probe, quick_cases, retryscope, skip_slow, skip_slowest};
+use std::sync::Arc;
+
+use crate::probe::run::{COUNT, DATA, OPTIONAL, in_parallel, probe, quick_cases, skip_slow, skip_slowest};
 use crate::probe::service::{Quirk, Service};
 use crate::support::effort::{is_thorough, sampled};
 
+const SECOND_URL: &str = "http://127.0.0.1:2";
 const DEFAULT_CHECKS: &str = "replay concurrent disconnect new-key volatile-headers reordered-json history";
 
 #[test]
 fn a_correct_service_passes_every_run() {
     in_parallel(quick_cases(1, 0..4), |_| {
-        let service = Service::start(&[]);
+        let service = Service::new(&[]);
         let run = probe(&service, &[&["--data", r#"{"item":"book"}"#], COUNT]);
         assert_eq!((run.code, &*run.with_status("pass")), (0, DEFAULT_CHECKS), "{}", run.summary());
         run.assert_effects_match(&service);
@@ -36,8 +39,6 @@ fn each_defect_fails_its_check() {
         (Quirk::NoLock, "concurrent", "duplicate"),
         (Quirk::KeyedByPayload, "new-key", "wrong-replay"),
     ];
-    let is_quick = |(_, check, _): &(_, &str, _)| !matches!(*check, "disconnect" | "retention");
-    let cases = cases.into_iter().filter(|case| is_thorough() || is_quick(case));
     in_parallel(sampled(cases, 2), |(quirk, check, defect)| {
         let extra: &[&str] = match quirk {
             Quirk::ShortRetention => &["--retention=4s"],
@@ -45,7 +46,7 @@ fn each_defect_fails_its_check() {
             Quirk::KeyedByPayload => &["--skip=changed-body"],
             _ => &[],
         };
-        let service = Service::start(&[quirk]);
+        let service = Service::new(&[quirk]);
         let run = probe(&service, &[DATA, COUNT, OPTIONAL, extra, &[&skip_slow(check)]]);
         let actual = (run.code, &*run.with_status("fail"), &*run.with_status("unknown"));
         assert_eq!(actual, (1, check, ""), "{quirk:?}\n{}", run.summary());
@@ -70,7 +71,7 @@ fn no_defect_passes_its_check_with_weaker_evidence() {
     in_parallel(quick_cases(1, defects), |(defect, check)| {
         let skip = skip_slow(check);
         let status = |quirks: &[Quirk], count| {
-            probe(&Service::start(quirks), &[DATA, count, OPTIONAL, &[&skip]]).check(check)["status"].clone()
+            probe(&Service::new(quirks), &[DATA, count, OPTIONAL, &[&skip]]).check(check)["status"].clone()
         };
         let opaque = [defect, Quirk::NoReplayMarker, Quirk::ConstantResponse];
         assert_eq!(status(&opaque, COUNT), "fail", "{defect:?}");
@@ -109,7 +110,7 @@ fn correct_variations_pass_and_harmless_deviations_warn() {
     let is_quick =
         |(quirks, ..): &(&[Quirk], _, _)| matches!(quirks, [Quirk::Gzip | Quirk::KeyInBody | Quirk::RawFingerprint]);
     in_parallel(cases.into_iter().filter(|case| is_thorough() || is_quick(case)), |(quirks, extra, warnings)| {
-        let service = Service::start(quirks);
+        let service = Service::new(quirks);
         // These change how overlapping or abandoned requests look. For the others, the quick checks are enough.
         let overlaps = matches!(
             quirks,
@@ -121,7 +122,7 @@ fn correct_variations_pass_and_harmless_deviations_warn() {
         );
         let (skip, skipped) =
             if overlaps { (&[][..], "") } else { (&["--skip=disconnect,history"][..], "disconnect history") };
-        let options = ["--retention=100ms", "--second-url", &service.second_url];
+        let options = ["--retention=100ms", "--second-url", SECOND_URL];
         let run = probe(&service, &[DATA, COUNT, OPTIONAL, &options, extra, skip]);
         let actual = (run.code, &*run.with_status("warn"), &*run.with_status("skipped"));
         assert_eq!(actual, (0, warnings, skipped), "{quirks:?}\n{}", run.summary());
@@ -131,30 +132,29 @@ fn correct_variations_pass_and_harmless_deviations_warn() {
 #[test]
 fn a_lock_that_looks_like_a_handler_error_does_not_pass() {
     let run =
-        probe(&Service::start(&[Quirk::StuckOnError, Quirk::LockIs500]), &[DATA, COUNT, OPTIONAL, &[&skip_slow("")]]);
+        probe(&Service::new(&[Quirk::StuckOnError, Quirk::LockIs500]), &[DATA, COUNT, OPTIONAL, &[&skip_slow("")]]);
     assert_eq!(run.check("after-error")["defect"], "stuck-key", "{}", run.summary());
 }
 
 #[test]
 fn a_second_instance_must_share_the_keys() {
-    let service = Service::start(&[Quirk::KeyedByInstance]);
-    let run = probe(&service, &[DATA, COUNT, &["--second-url", &service.second_url, &skip_slow("")]]);
+    let service = Service::new(&[Quirk::KeyedByInstance]);
+    let run = probe(&service, &[DATA, COUNT, &["--second-url", SECOND_URL, &skip_slow("")]]);
     assert_eq!(run.with_status("fail"), "second-instance", "{}", run.summary());
 }
 
 #[test]
 fn a_key_in_the_path_passes() {
-    let service = Service::start(&[Quirk::KeyInPath]);
-    let url = format!("{}/{{{{uuid}}}}", service.url);
-    let run =
-        retryscope(&service, &[&["probe", &url, "-X", "PUT", "--format=json"], DATA, COUNT, skip_slowest()].concat());
+    let mut service = Service::new(&[Quirk::KeyInPath]);
+    Arc::get_mut(&mut service).unwrap().url += "/{{uuid}}";
+    let run = probe(&service, &[&["-X", "PUT"], DATA, COUNT, skip_slowest()]);
     assert_eq!((run.code, &*run.with_status("warn")), (0, ""), "{}", run.summary());
 }
 
 #[test]
 fn a_rate_limit_is_waited_for() {
     in_parallel(quick_cases(1, [true, false]), |is_sequential| {
-        let service = Service::start(&[Quirk::RateLimit]);
+        let service = Service::new(&[Quirk::RateLimit]);
         let skip: &[&str] = if is_sequential { &["--skip=concurrent,disconnect,history"] } else { &[] };
         let run = probe(&service, &[DATA, COUNT, OPTIONAL, skip]);
         assert_eq!(run.code, 0, "{}", run.summary());
@@ -180,7 +180,7 @@ fn a_used_up_quota_is_named_and_finished_checks_keep_their_results() {
         Case { writes: 4, status: 429, passed: "replay" },
     ];
     in_parallel(quick_cases(3, cases), |Case { writes, status, passed }| {
-        let service = Service::start(&[Quirk::Quota { writes, status }]);
+        let service = Service::new(&[Quirk::Quota { writes, status }]);
 
         let run = probe(&service, &[DATA, COUNT, &[&skip_slow("")]]);
 
@@ -197,7 +197,7 @@ fn a_used_up_quota_is_named_and_finished_checks_keep_their_results() {
 fn a_503_that_a_new_key_gets_too_fails_no_check() {
     // The limit is reached at a retry of `replay`, at that of `volatile-headers`, and at `missing-key`.
     in_parallel([1, 7, 8], |writes| {
-        let service = Service::start(&[Quirk::BareLimit(writes)]);
+        let service = Service::new(&[Quirk::BareLimit(writes)]);
 
         let run = probe(&service, &[DATA, COUNT, &[&skip_slow("")]]);
 
@@ -214,8 +214,7 @@ fn a_503_that_a_new_key_gets_too_fails_no_check() {
 #[test]
 fn a_full_page_is_not_taken_for_a_defect_if_a_rate_limit_prevents_the_test_of_the_count() {
     // The fifth row is from `missing-key`, so its second order is not counted. The next request tests the count.
-    let service =
-        Service::start(&[Quirk::PageOfFive, Quirk::ConstantResponse, Quirk::Quota { writes: 10, status: 429 }]);
+    let service = Service::new(&[Quirk::PageOfFive, Quirk::ConstantResponse, Quirk::Quota { writes: 10, status: 429 }]);
     let options = [r#"--other-data={"item":"lamp"}"#, "--skip=changed-body", &skip_slow("")];
 
     let run = probe(&service, &[DATA, COUNT, &options]);
@@ -227,7 +226,7 @@ fn a_full_page_is_not_taken_for_a_defect_if_a_rate_limit_prevents_the_test_of_th
 #[test]
 fn a_leak_is_found_without_an_id_or_a_shared_count() {
     in_parallel([COUNT, &[]], |count| {
-        let service = Service::start(&[Quirk::SharedByUsers, Quirk::CountsPerUser, Quirk::OrderNumbers]);
+        let service = Service::new(&[Quirk::SharedByUsers, Quirk::CountsPerUser, Quirk::OrderNumbers]);
         let run = probe(&service, &[DATA, count, OPTIONAL, &["--skip=concurrent,disconnect,history"]]);
         assert_eq!(run.with_status("fail"), "user-scope", "{}", run.summary());
     });
@@ -237,7 +236,7 @@ fn a_leak_is_found_without_an_id_or_a_shared_count() {
 fn a_correct_service_passes_without_a_count_if_it_shows_its_replays() {
     let cases = [&[Quirk::StoresErrors][..], &[Quirk::StoresErrors, Quirk::WaitsForLock]];
     in_parallel(quick_cases(1, cases), |quirks| {
-        let run = probe(&Service::start(quirks), &[DATA, OPTIONAL, &[&skip_slow("disconnect")]]);
+        let run = probe(&Service::new(quirks), &[DATA, OPTIONAL, &[&skip_slow("disconnect")]]);
 
         assert_eq!(run.code, 0, "{quirks:?}\n{}", run.summary());
         assert_eq!(run.json()["evidence"], "responses");
@@ -255,8 +254,8 @@ fn an_interrupted_request_needs_a_count_or_a_replay_marker() {
     in_parallel(quick_cases(1, cases), |(quirks, unknown)| {
         let options = [DATA, OPTIONAL, &["--skip=concurrent"]].concat();
 
-        let uncounted = probe(&Service::start(quirks), &[&options]);
-        let counted = probe(&Service::start(quirks), &[&options, COUNT]);
+        let uncounted = probe(&Service::new(quirks), &[&options]);
+        let counted = probe(&Service::new(quirks), &[&options, COUNT]);
 
         assert_eq!((uncounted.code, &*uncounted.with_status("unknown")), (1, unknown), "{}", uncounted.summary());
         for check in unknown.split(' ') {
@@ -269,7 +268,7 @@ fn an_interrupted_request_needs_a_count_or_a_replay_marker() {
 
 #[test]
 fn a_hang_up_that_needs_a_count_does_not_end_the_check() {
-    let service = Service::start(&[Quirk::NoReplayMarker]);
+    let service = Service::new(&[Quirk::NoReplayMarker]);
 
     let check = probe(&service, &[DATA, &[&skip_slow("disconnect")]]).check("disconnect");
 
@@ -298,7 +297,7 @@ fn an_identical_retry_must_not_be_refused_as_a_changed_request() {
         case(422, "$ORIGINAL", &[], "warn"),
     ];
     in_parallel(cases, |Case { refusal, options, status }| {
-        let run = probe(&Service::start(&[refusal]), &[DATA, COUNT, options, &[&skip_slow("")]]);
+        let run = probe(&Service::new(&[refusal]), &[DATA, COUNT, options, &[&skip_slow("")]]);
 
         assert_eq!(run.check("replay")["status"], status, "{refusal:?}\n{}", run.summary());
         assert_eq!(run.code, i32::from(status == "fail"), "{refusal:?}\n{}", run.summary());
@@ -313,7 +312,7 @@ fn the_count_reveals_duplicates_behind_a_perfect_replay() {
         (&[Quirk::IgnoresKey, Quirk::Queued, Quirk::ConstantResponse], &["--settle=1s"]),
     ];
     in_parallel(quick_cases(1, cases), |(quirks, settle)| {
-        let service = Service::start(quirks);
+        let service = Service::new(quirks);
         let run = probe(&service, &[DATA, COUNT, settle, &["--skip=concurrent,disconnect,reordered-json,history"]]);
         assert_eq!(run.with_status("fail"), "replay volatile-headers", "{quirks:?}\n{}", run.summary());
         run.assert_effects_match(&service);
@@ -321,17 +320,15 @@ fn the_count_reveals_duplicates_behind_a_perfect_replay() {
 }
 
 #[test]
-#[ignore = "slow: the probe waits several seconds for late effects"]
 fn a_late_duplicate_fails_without_settle() {
     let skip = skip_slow("concurrent disconnect");
-    assert_eq!(probe(&Service::start(&[Quirk::WritesLateOnReplay]), &[DATA, COUNT, &[&skip]]).code, 1);
+    assert_eq!(probe(&Service::new(&[Quirk::WritesLateOnReplay]), &[DATA, COUNT, &[&skip]]).code, 1);
 }
 
 #[test]
 fn an_unusable_setup_is_unknown_and_names_the_option() {
     let fixed_data = &["-d", r#"{"item":"book"}"#][..];
-    let cases: [(&[Quirk], &[&[_]], _, _); 11] = [
-        (&[], &[DATA, &["--count-command=echo 7"]], "replay", "--count"),
+    let cases: [(&[Quirk], &[&[_]], _, _); 10] = [
         (&[Quirk::PageOfFive], &[DATA, COUNT], "concurrent", "--count"),
         (&[Quirk::PageFullAfterError, Quirk::WritesBeforeError], &[DATA, COUNT, OPTIONAL], "after-error", "--count"),
         (&[Quirk::SlowWorker], &[DATA, COUNT], "concurrent", "--settle"),
@@ -348,11 +345,10 @@ fn an_unusable_setup_is_unknown_and_names_the_option() {
         (&[], &[DATA, COUNT, &[r#"--failing-data={"item":"fine"}"#]], "after-error", "--failing-data"),
         (&[], &[DATA, COUNT, &["--restart-command=exit 3"]], "restart", "--restart-command"),
     ];
-    let is_quick = |(quirks, _, id, _): &(&[Quirk], _, &str, _)| *id != "disconnect" && *quirks != [Quirk::SlowWorker];
-    in_parallel(cases.into_iter().filter(|case| is_thorough() || is_quick(case)), |(quirks, args, id, option)| {
+    in_parallel(cases, |(quirks, args, id, option)| {
         let skip = skip_slow(id);
         let skip: &[&str] = if is_thorough() { &[] } else { &[&skip] };
-        let run = probe(&Service::start(quirks), &[&args.concat(), skip]);
+        let run = probe(&Service::new(quirks), &[&args.concat(), skip]);
         let check = run.check(id);
         assert_eq!((run.code, &*run.with_status("fail")), (1, ""), "{quirks:?}\n{}", run.summary());
         assert!(
@@ -373,7 +369,7 @@ fn a_conflict_may_be_a_lock_until_something_shows_otherwise() {
         ("already processed", "", &[], "warn", 0),
     ];
     in_parallel(cases, |(message, needed, extra, status, code)| {
-        let run = probe(&Service::start(&[Quirk::Conflict(message)]), &[DATA, COUNT, &[&skip_slow(needed)], extra]);
+        let run = probe(&Service::new(&[Quirk::Conflict(message)]), &[DATA, COUNT, &[&skip_slow(needed)], extra]);
         assert_eq!((run.code, &*run.with_status(status)), (code, "replay"), "{message}: {}", run.summary());
     });
 }
@@ -389,7 +385,7 @@ fn a_lock_is_recognised_behind_a_success_or_another_temporary_error() {
         (&[Quirk::LockIsSuccess(202)], "concurrent history", ""),
     ];
     in_parallel(quick_cases(2, cases), |(quirks, needed, failing)| {
-        let run = probe(&Service::start(quirks), &[DATA, COUNT, OPTIONAL, &[&skip_slow(needed)]]);
+        let run = probe(&Service::new(quirks), &[DATA, COUNT, OPTIONAL, &[&skip_slow(needed)]]);
         let actual = (&*run.with_status("fail"), &*run.with_status("unknown"));
         assert_eq!(actual, (failing, ""), "{quirks:?}\n{}", run.summary());
         assert!(failing.is_empty() || run.check(failing)["defect"] == "stuck-key", "{}", run.summary());
@@ -398,7 +394,7 @@ fn a_lock_is_recognised_behind_a_success_or_another_temporary_error() {
 
 #[test]
 fn another_operations_result_fails_whatever_its_id_is_called() {
-    let service = Service::start(&[Quirk::ReplaysLatest, Quirk::OrderNumbers]);
+    let service = Service::new(&[Quirk::ReplaysLatest, Quirk::OrderNumbers]);
     let run = probe(&service, &[DATA, COUNT, &[&skip_slow("history")]]);
     assert_eq!(run.with_status("fail"), "history", "{}", run.summary());
 }
@@ -409,7 +405,7 @@ fn an_equal_first_id_proves_no_replay_if_another_id_changes() {
     let cases: [(&[Quirk], &[&str], &str); 3] =
         [(duplicates, &[], "unknown"), (duplicates, COUNT, "fail"), (&[Quirk::TwoIds], &[], "pass")];
     in_parallel(cases, |(quirks, count, status)| {
-        let run = probe(&Service::start(quirks), &[DATA, count, &[&skip_slow("")]]);
+        let run = probe(&Service::new(quirks), &[DATA, count, &[&skip_slow("")]]);
         assert_eq!(run.check("replay")["status"], status, "{}", run.summary());
     });
 }
@@ -418,7 +414,7 @@ fn an_equal_first_id_proves_no_replay_if_another_id_changes() {
 fn an_equal_id_proves_no_replay_if_any_other_value_changes() {
     let bodies = [r#"{"cartId": $ID, "number": $ROWS}"#, r#"{"id": $ID, "payment": {"id": "p$ROWS"}}"#];
     in_parallel(bodies, |body| {
-        let replay_check = |quirks| probe(&Service::start(quirks), &[DATA, &[&skip_slow("")]]).check("replay");
+        let replay_check = |quirks| probe(&Service::new(quirks), &[DATA, &[&skip_slow("")]]).check("replay");
         let sound = [Quirk::Responds(body)];
         let duplicating = [Quirk::Responds(body), Quirk::WritesOnReplay];
 
@@ -432,7 +428,22 @@ fn an_equal_id_proves_no_replay_if_any_other_value_changes() {
 
 #[test]
 fn a_failure_under_the_second_key_is_reported_with_its_own_status() {
-    let service = Service::start(&[Quirk::UniqueItems, Quirk::UnhandledConflict]);
+    let service = Service::new(&[Quirk::UniqueItems, Quirk::UnhandledConflict]);
     let run = probe(&service, &[DATA, COUNT, &[&skip_slow("")]]);
     assert!(run.check("new-key").to_string().contains("a new operation got 500"), "{}", run.summary());
+}
+
+#[test]
+fn the_order_of_members_is_said_to_be_tested_only_if_there_are_two() {
+    let summary = |data| {
+        let run = probe(&Service::new(&[]), &[&["-d", data, &skip_slow("")], COUNT]);
+        assert_eq!(run.check("reordered-json")["status"], "pass", "{}", run.summary());
+        run.check("reordered-json")["summary"].to_string()
+    };
+
+    let one_member = summary(r#"{"item":"book"}"#);
+    let two_members = summary(r#"{"item":"book","copies":2}"#);
+
+    assert!(one_member.contains("the order was not tested") && !one_member.contains("reordered"), "{one_member}");
+    assert!(two_members.contains("with reordered JSON") && !two_members.contains("not tested"), "{two_members}");
 }

@@ -2,6 +2,7 @@
 //! mutation and with the service's own ledger.
 
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use serde_json::Value;
 
@@ -11,7 +12,7 @@ use crate::probe::machine::Step::{
     SendStored, Store, Work,
 };
 use crate::probe::machine::{Body, Busy, Machine, Mutation, Repeat, Step, Style};
-use crate::probe::run::{COUNT, DATA, Run, in_parallel, program, quick_cases, skip_slow, skip_slowest};
+use crate::probe::run::{COUNT, DATA, Run, in_parallel, quick_cases, simulate, skip_slow, skip_slowest};
 use crate::support::effort::is_thorough;
 
 const NONE: Mutation = Mutation(Main, &[Work], &[Work]);
@@ -49,7 +50,6 @@ fn style(number: usize) -> Style {
         busy: [Busy::Conflict, Busy::RetryAfter, Busy::Wait][number % 3],
         repeat: [Repeat::Marked, Repeat::Unmarked, Repeat::Refused][(number + number / 12) % 3],
         body: [Body::Id, Body::Envelope, Body::OrderNumber, Body::Constant][number % 4],
-        ..Style::PLAIN
     }
 }
 
@@ -60,10 +60,11 @@ fn round() -> usize {
 
 /// Probes a mutant, and checks what must hold for any service.
 pub(super) fn probe(mutation: Mutation, style: Style, options: &[&str]) -> Run {
-    let machine = Machine::start(mutation.program(), style);
+    let machine = Machine::new(mutation.program(), style);
     let seed = format!("--seed={}", round() + 1);
-    let common = ["probe", &machine.url, "--format=json", r#"--other-data={"item":"lamp"}"#, "--timeout=4s", &seed];
-    let run = program(&[&common, DATA, options].concat(), ".");
+    let common = [r#"--other-data={"item":"lamp"}"#, "--timeout=4s", &seed];
+    let served = Arc::clone(&machine);
+    let run = simulate(&[&common, DATA, options].concat(), move |connection| Arc::clone(&served).serve(connection));
 
     let context = format!("{mutation:?} {style:?}\n{}", run.summary());
     let ledger = machine.ledger.lock();
@@ -106,10 +107,6 @@ fn every_mutant_fails_the_right_check() {
         // A stuck key that makes its retries wait looks like a slow service.
         if defect == "stuck-key" && matches!(style.busy, Busy::Wait) {
             style.busy = Busy::RetryAfter;
-        }
-        // A race must be hit while its window is open.
-        if ids.contains("concurrent") {
-            style.work = Style::SLOW.work;
         }
         let skip = skip_slow(ids);
         let options: Vec<&str> = COUNT.iter().copied().chain((!is_thorough()).then_some(skip.as_str())).collect();

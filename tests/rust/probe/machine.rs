@@ -1,17 +1,18 @@
 //! An idempotent service as a state machine whose steps are data, so that a test can mutate one of them.
 
 use std::collections::{HashMap, HashSet};
-use std::io::{Read as _, Write as _};
-use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::thread;
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use serde_json::{Value, json};
+use tokio::time::sleep;
 
-use crate::probe::service::{Request, has_hung_up};
+use crate::probe::connection::{Connection, Request};
+
+/// How long [`Step::Work`] takes.
+const WORK: Duration = Duration::from_millis(50);
 
 /// A list of steps. A request starts in `Main`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -33,8 +34,7 @@ pub(crate) enum Step {
     /// The same without locking.
     Check,
     Lock,
-    /// Checks and locks the key in two steps, and only then reads the body. Between the steps, every other open
-    /// connection makes its check.
+    /// Checks and locks the key in two steps, and only then reads the body. The steps are 1 ms apart.
     ClaimBeforeBody,
     /// The first request with each key to come here pauses, and then starts again. So a later request overtakes it.
     FallBehind,
@@ -86,15 +86,10 @@ pub(crate) struct Style {
     pub(crate) busy: Busy,
     pub(crate) repeat: Repeat,
     pub(crate) body: Body,
-    /// How long [`Step::Work`] takes.
-    pub(crate) work: Duration,
 }
 
 impl Style {
-    pub(crate) const PLAIN: Self =
-        Self { busy: Busy::Conflict, repeat: Repeat::Marked, body: Body::Id, work: Duration::from_millis(50) };
-    /// For tests that need a request to arrive during a particular step, even on a busy machine.
-    pub(crate) const SLOW: Self = Self { work: Duration::from_millis(200), ..Self::PLAIN };
+    pub(crate) const PLAIN: Self = Self { busy: Busy::Conflict, repeat: Repeat::Marked, body: Body::Id };
 }
 
 pub(crate) type Program = HashMap<State, Vec<Step>>;
@@ -134,7 +129,6 @@ struct Entry {
 }
 
 pub(crate) struct Machine {
-    pub(crate) url: String,
     /// The key of each effect.
     pub(crate) ledger: Mutex<Vec<String>>,
     program: Program,
@@ -143,50 +137,36 @@ pub(crate) struct Machine {
     /// The keys of which one request has fallen behind.
     delayed_keys: Mutex<HashSet<String>>,
     next_number: AtomicU64,
-    /// Each connection holds a clone from being accepted until it checks its key in `ClaimBeforeBody`, or ends.
-    unchecked: Arc<()>,
 }
 
 impl Machine {
-    pub(crate) fn start(program: Program, style: Style) -> Arc<Self> {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let url = format!("http://{}/orders", listener.local_addr().unwrap());
-        let next_number = AtomicU64::new(1);
-        let machine = Arc::new(Self {
-            url,
+    pub(crate) fn new(program: Program, style: Style) -> Arc<Self> {
+        Arc::new(Self {
             ledger: Mutex::default(),
             program,
             style,
             keys: Mutex::default(),
             delayed_keys: Mutex::default(),
-            next_number,
-            unchecked: Arc::default(),
-        });
-        let weak = Arc::downgrade(&machine);
-        thread::spawn(move || {
-            while let (Ok((stream, _)), Some(machine)) = (listener.accept(), weak.upgrade()) {
-                let unchecked = Arc::clone(&machine.unchecked);
-                thread::spawn(move || machine.serve(&stream, unchecked));
-            }
-        });
-        machine
+            next_number: AtomicU64::new(1),
+        })
     }
 
-    fn serve(&self, stream: &TcpStream, unchecked: Arc<()>) {
-        let Some(request) = Request::read_head(stream) else { return };
+    pub(crate) async fn serve(self: Arc<Self>, mut connection: Connection) {
+        let Some(request) = connection.read_head().await else { return };
         let key = request.header("idempotency-key").to_owned();
-        let mut run =
-            Run { machine: self, stream, key, request, result: self.number(), stored: 0, unchecked: Some(unchecked) };
+        let mut run = Run { machine: &self, connection, key, request, result: self.number(), stored: 0 };
         if run.request.method == "GET" {
-            return run.send(200, "", &json!(self.ledger.lock().len()));
+            let count = self.ledger.lock().len();
+            return run.send(200, "", &json!(count)).await;
         }
         if run.key.is_empty() {
-            run.request.read_body(stream);
-            return run.send(400, "", &json!({ "error": "a key is required" }));
+            run.read_body().await;
+            return run.send(400, "", &json!({ "error": "a key is required" })).await;
         }
+
         let mut state = Some(State::Main);
         while let Some(current) = state {
-            state = self.program[&current].iter().try_for_each(|step| run.step(*step)).err().flatten();
+            state = run.steps_of(current).await.err().flatten();
         }
     }
 
@@ -198,31 +178,37 @@ impl Machine {
 /// One request's way through the machine.
 struct Run<'a> {
     machine: &'a Machine,
-    stream: &'a TcpStream,
+    connection: Connection,
     request: Request,
     key: String,
     result: u64,
     /// The result that the key had when it was checked.
     stored: u64,
-    unchecked: Option<Arc<()>>,
 }
 
 /// `Err` leaves the current state: for another one, or to end the request.
 type Flow = Result<(), Option<State>>;
 
 impl Run<'_> {
-    fn step(&mut self, step: Step) -> Flow {
+    async fn steps_of(&mut self, state: State) -> Flow {
+        for step in &self.machine.program[&state] {
+            self.step(*step).await?;
+        }
+        Ok(())
+    }
+
+    async fn step(&mut self, step: Step) -> Flow {
         let Machine { keys, ledger, style, .. } = self.machine;
         match step {
-            Step::ReadBody if !self.request.read_body(self.stream) => return Err(None),
-            Step::ReadAnyBody => _ = self.request.read_body(self.stream),
+            Step::ReadBody if !self.read_body().await => return Err(None),
+            Step::ReadAnyBody => _ = self.read_body().await,
             Step::Claim | Step::Check => self.check(step == Step::Claim)?,
             Step::Lock => self.write_entry(None),
-            Step::ClaimBeforeBody => self.claim_before_body()?,
+            Step::ClaimBeforeBody => self.claim_before_body().await?,
             Step::FallBehind => {
                 let is_first = self.machine.delayed_keys.lock().insert(self.key.clone());
                 if is_first {
-                    thread::sleep(style.work);
+                    sleep(WORK).await;
                     return Err(Some(State::Main));
                 }
             }
@@ -230,27 +216,27 @@ impl Run<'_> {
                 self.write_entry(Some(0));
                 return Err(None);
             }
-            Step::Cancel if has_hung_up(self.stream) => return Err(Some(State::Cancelled)),
+            Step::Cancel if self.connection.has_hung_up().await => return Err(Some(State::Cancelled)),
             Step::ReadBody | Step::Validate | Step::Cancel => {}
-            Step::Work => thread::sleep(style.work),
+            Step::Work => sleep(WORK).await,
             Step::Commit => ledger.lock().push(self.key.clone()),
             Step::Store => self.write_entry(Some(self.result)),
             Step::Release => _ = keys.lock().remove(&self.key),
             Step::EvictOthers => keys.lock().retain(|key, entry| *key == self.key || entry.result.is_none()),
-            Step::Respond => self.send_result("", self.result),
-            Step::SendStored => self.send_result("", self.stored),
-            Step::Refuse => self.send(422, "", &json!({ "error": "another payload" })),
+            Step::Respond => self.send_result("", self.result).await,
+            Step::SendStored => self.send_result("", self.stored).await,
+            Step::Refuse => self.send(422, "", &json!({ "error": "another payload" })).await,
             Step::Repeat => match style.repeat {
-                Repeat::Marked => self.send_result("idempotent-replayed: true\r\n", self.stored),
-                Repeat::Unmarked => self.send_result("", self.stored),
-                Repeat::Refused => self.send(409, "", &json!({ "error": "already done" })),
+                Repeat::Marked => self.send_result("idempotent-replayed: true\r\n", self.stored).await,
+                Repeat::Unmarked => self.send_result("", self.stored).await,
+                Repeat::Refused => self.send(409, "", &json!({ "error": "already done" })).await,
             },
             Step::Busy => match style.busy {
-                Busy::Conflict => self.send(409, "", &json!({ "error": "request in progress" })),
-                Busy::RetryAfter => self.send(409, "retry-after: 1\r\n", &json!({ "error": "conflict" })),
-                Busy::Wait if has_hung_up(self.stream) => {}
+                Busy::Conflict => self.send(409, "", &json!({ "error": "request in progress" })).await,
+                Busy::RetryAfter => self.send(409, "retry-after: 1\r\n", &json!({ "error": "conflict" })).await,
+                Busy::Wait if self.connection.has_hung_up().await => {}
                 Busy::Wait => {
-                    thread::sleep(style.work / 2);
+                    sleep(WORK / 2).await;
                     return Err(Some(State::Main));
                 }
             },
@@ -274,15 +260,14 @@ impl Run<'_> {
         }))
     }
 
-    fn claim_before_body(&mut self) -> Flow {
+    async fn claim_before_body(&mut self) -> Flow {
         let keys = &self.machine.keys;
         let is_free = !keys.lock().contains_key(&self.key);
-        self.unchecked = None;
         if is_free {
-            self.wait_for_other_checks();
+            sleep(Duration::from_millis(1)).await;
             keys.lock().insert(self.key.clone(), Entry { payload: None, result: None });
         }
-        match (self.request.read_body(self.stream), is_free) {
+        match (self.read_body().await, is_free) {
             (true, true) => Ok(()),
             (true, false) => self.check(true),
             (false, true) => Err(Some(State::Cancelled)),
@@ -290,34 +275,27 @@ impl Run<'_> {
         }
     }
 
-    fn wait_for_other_checks(&self) {
-        // Connections are accepted in order, so none is left in the backlog once this empty one has been served.
-        let mut last = TcpStream::connect(self.stream.local_addr().unwrap()).unwrap();
-        last.shutdown(Shutdown::Write).unwrap();
-        _ = last.read(&mut [0]);
-
-        while Arc::strong_count(&self.machine.unchecked) > 1 {
-            thread::sleep(Duration::from_millis(1));
-        }
+    async fn read_body(&mut self) -> bool {
+        self.connection.read_body(&mut self.request).await
     }
 
     fn write_entry(&self, result: Option<u64>) {
         self.machine.keys.lock().insert(self.key.clone(), Entry { payload: Some(self.request.body.clone()), result });
     }
 
-    fn send_result(&self, headers: &str, id: u64) {
+    async fn send_result(&mut self, headers: &str, id: u64) {
         let body = match self.machine.style.body {
             Body::Id => json!({ "id": id }),
             Body::Envelope => json!({ "response_id": self.machine.number(), "data": { "id": id } }),
             Body::OrderNumber => json!({ "order": format!("A-{id}"), "generated": self.machine.number() }),
             Body::Constant => json!({ "ok": true }),
         };
-        self.send(201, headers, &body);
+        self.send(201, headers, &body).await;
     }
 
-    fn send(&self, status: u16, headers: &str, body: &Value) {
+    async fn send(&mut self, status: u16, headers: &str, body: &Value) {
         let body = body.to_string();
         let response = format!("HTTP/1.1 {status} X\r\n{headers}content-length: {}\r\n\r\n{body}", body.len());
-        _ = { self.stream }.write_all(response.as_bytes());
+        self.connection.send(response.as_bytes()).await;
     }
 }

@@ -1,6 +1,6 @@
 //! MCP tools, over Streamable HTTP and over standard input and output.
 
-use crate::probe::run::{COUNT, in_parallel, probe, program, skip_slow, skip_slowest};
+use crate::probe::run::{COUNT, NO_DEADLINES, in_parallel, probe, probe_command, program, skip_slow, skip_slowest};
 use crate::probe::service::{Quirk, Service};
 use crate::support;
 
@@ -10,7 +10,7 @@ const OTHER_DATA: &[&str] = &[r#"--other-data={"item":"lamp"}"#];
 #[test]
 fn a_correct_tool_passes_with_its_declared_key() {
     in_parallel([Quirk::McpSessions, Quirk::McpStateless], |transport| {
-        let service = Service::start(&[transport, Quirk::RequiresKey]);
+        let service = Service::new(&[transport, Quirk::RequiresKey]);
         let run = probe(&service, &[TOOL, OTHER_DATA, skip_slowest()]);
         assert_eq!((run.code, &*run.with_status("warn")), (0, ""), "{transport:?}\n{}", run.summary());
         assert_eq!(run.json()["effects"], service.rows.lock().len());
@@ -20,7 +20,7 @@ fn a_correct_tool_passes_with_its_declared_key() {
 #[test]
 fn marked_arguments_are_repeated_in_headers() {
     let run =
-        probe(&Service::start(&[Quirk::McpStateless, Quirk::ChecksMcpHeaders]), &[TOOL, OTHER_DATA, &[&skip_slow("")]]);
+        probe(&Service::new(&[Quirk::McpStateless, Quirk::ChecksMcpHeaders]), &[TOOL, OTHER_DATA, &[&skip_slow("")]]);
     assert_eq!(run.code, 0, "{run:?}");
 }
 
@@ -33,7 +33,7 @@ fn a_defective_tool_fails_its_check() {
     ];
     in_parallel(cases, |(quirk, id)| {
         let run =
-            probe(&Service::start(&[Quirk::McpSessions, quirk]), &[TOOL, OTHER_DATA, &["--skip=history,disconnect"]]);
+            probe(&Service::new(&[Quirk::McpSessions, quirk]), &[TOOL, OTHER_DATA, &["--skip=history,disconnect"]]);
         assert_eq!(run.check(id)["status"], "fail", "{quirk:?}\n{}", run.summary());
     });
 }
@@ -48,7 +48,7 @@ fn a_tool_call_can_be_given_as_a_plain_body() {
         [call("order", "book"), call("order", "lamp"), format!("POST /mcp {}", call("count", ""))];
     let options =
         ["-d", &data, "--other-data", &other, "--count", &count, "--pointer=/result/structuredContent/result"];
-    let run = probe(&Service::start(&[Quirk::McpStateless, Quirk::RequiresKey]), &[&options, skip_slowest()]);
+    let run = probe(&Service::new(&[Quirk::McpStateless, Quirk::RequiresKey]), &[&options, skip_slowest()]);
     assert_eq!((run.code, &*run.with_status("warn")), (0, ""), "{}", run.summary());
 }
 
@@ -59,7 +59,8 @@ fn a_stdio_server_is_started_and_probed() {
             ["probe", "--tool=create_charge", "--count-tool=list_charges", "--pointer=/charges", "--format=json"];
         let data = ["-d", "{\n\"customer\": \"acme\",\n\"amountCents\": 4900\n}", "--skip=history"];
         let server = ["--", support::PROGRAM, "lab", "--mcp-stdio", "--fault=none", "--contract", contract];
-        let run = program(&[&tool[..], &data, skip_slowest(), &server].concat(), env!("CARGO_TARGET_TMPDIR"));
+        let run =
+            program(&[&tool[..], &data, NO_DEADLINES, skip_slowest(), &server].concat(), env!("CARGO_TARGET_TMPDIR"));
         assert_eq!((run.code, &*run.with_status("unknown")), (code, ""), "{}", run.summary());
         assert_eq!(run.json()["evidence"], "count");
     });
@@ -77,12 +78,13 @@ fn bad_input_exits_2_before_any_call() {
         (&["--tool=order", "--", "server"], "URL: cannot be used"),
     ];
     for (args, message) in cases {
-        let run = probe(&service, &[&["--format", "text"], args]);
+        let run = probe_command(&service, &[&["--format", "text"], args]);
         assert!(run.code == 2 && run.stderr.contains(message), "{run:?}");
     }
     assert_eq!(*service.writes_received.lock(), 0);
-    let stdio =
-        |options: &[&str], server: &[&str]| program(&[&["probe", "--tool=a"], options, &["--"], server].concat(), ".");
+    let stdio = |options: &[&str], server: &[&str]| {
+        program(&[&["probe", "--tool=a"], NO_DEADLINES, options, &["--"], server].concat(), ".")
+    };
     assert!(stdio(COUNT, &["server"]).stderr.contains("--count: cannot be used"));
     assert!(stdio(&[], &["no-such-server-program"]).stderr.contains("cannot be started"));
     assert!(stdio(&[], &[support::PROGRAM, "--version"]).stderr.contains("initialize failed"));

@@ -1,10 +1,15 @@
-//! Runs the program against a test service and reads its report.
+//! Probes a test service and reads the report, either on a simulated clock or by running the program.
 
-use std::path::Path;
-use std::thread;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::{fs, thread};
 
+use clap::Parser;
+use retryscope::trace::record;
+use retryscope_tools::probe::{Format, MemoryNetwork, Options, Probe};
 use serde_json::Value;
 
+use crate::probe::connection::Connection;
 use crate::probe::service::Service;
 use crate::support;
 use crate::support::effort::is_thorough;
@@ -20,6 +25,9 @@ pub(crate) const OPTIONAL: &[&str] = &[
     r#"--failing-data={"item":"boom"}"#,
     "--restart-command=echo x > restarted",
 ];
+
+/// On the real clock, the probe waits for each response and for each lock, however slow the machine is.
+pub(crate) const NO_DEADLINES: &[&str] = &["--timeout=1h", "--lock-wait=1m"];
 
 #[derive(Debug)]
 pub(crate) struct Run {
@@ -39,16 +47,72 @@ pub(crate) fn program(args: &[&str], dir: impl AsRef<Path>) -> Run {
     Run { code: output.status.code().unwrap(), stdout, stderr }
 }
 
-/// Probes the service, with JSON output unless `args` has a `--format`.
-pub(crate) fn probe(service: &Service, args: &[&[&str]]) -> Run {
+/// Runs the program's probe, with JSON output unless `args` has a `--format`. The service must have been started.
+pub(crate) fn probe_command(service: &Service, args: &[&[&str]]) -> Run {
     let mut args = args.concat();
     if !args.contains(&"--format") {
         args.push("--format=json");
     }
-    if !is_thorough() {
-        args.push("--lock-wait=500ms");
+    retryscope(service, &[&["probe", &service.url], NO_DEADLINES, &args[..]].concat())
+}
+
+/// The arguments that a simulated probe takes.
+#[derive(Parser)]
+struct Arguments {
+    #[command(flatten)]
+    options: Options,
+    #[arg(long, default_value = "json")]
+    format: Format,
+    #[arg(long)]
+    out: Option<PathBuf>,
+    #[arg(long)]
+    scenario_out: Option<PathBuf>,
+}
+
+/// Probes the service on a simulated clock. Files are in the service's directory.
+pub(crate) fn probe(service: &Arc<Service>, args: &[&[&str]]) -> Run {
+    let mut arguments = Arguments::try_parse_from([&["probe", &service.url], &args.concat()[..]].concat()).unwrap();
+    if let Some(command) = &mut arguments.options.restart_command {
+        *command = command.replace("restarted", &format!("\"{}\"", service.dir.join("restarted").display()));
     }
-    retryscope(service, &[&["probe", &service.url], &args[..]].concat())
+    arguments.out = arguments.out.map(|dir| service.dir.join(dir));
+    arguments.scenario_out = arguments.scenario_out.map(|file| service.dir.join(file));
+
+    let service = Arc::clone(service);
+    simulate_with(arguments, move |connection| Arc::clone(&service).serve(connection))
+}
+
+/// Probes any service on a simulated clock. `serve` handles one connection.
+pub(crate) fn simulate<F>(args: &[&str], serve: impl Fn(Connection) -> F + Send + Sync + 'static) -> Run
+where
+    F: Future<Output = ()> + Send + 'static,
+{
+    simulate_with(Arguments::try_parse_from([&["probe", "http://127.0.0.1:1/orders"], args].concat()).unwrap(), serve)
+}
+
+fn simulate_with<F>(arguments: Arguments, serve: impl Fn(Connection) -> F + Send + Sync + 'static) -> Run
+where
+    F: Future<Output = ()> + Send + 'static,
+{
+    let network = MemoryNetwork(Arc::new(move || {
+        let (probe_end, service_end) = tokio::io::duplex(1 << 20);
+        tokio::spawn(serve(Connection::new(service_end)));
+        probe_end
+    }));
+    let probe = Probe::new(Options { network: Some(network), ..arguments.options }).unwrap();
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap();
+
+    let report = runtime.block_on(probe.run_async()).unwrap();
+
+    if let Some(dir) = arguments.out {
+        for (check, trace) in report.traces() {
+            fs::write(dir.join(format!("{check}.jsonl")), record::to_text(&trace)).unwrap();
+        }
+    }
+    if let Some(file) = arguments.scenario_out {
+        fs::write(file, serde_json::to_string_pretty(&report.scenario()).unwrap()).unwrap();
+    }
+    Run { code: i32::from(!report.passed()), stdout: report.render(arguments.format), stderr: String::new() }
 }
 
 /// Skips the checks that take longest, except those named in `needed`.
@@ -67,7 +131,7 @@ pub(crate) fn quick_cases<T>(quick: usize, cases: impl IntoIterator<Item = T>) -
     cases.into_iter().take(if is_thorough() { usize::MAX } else { quick })
 }
 
-/// Runs all cases at once, since a probe mostly waits.
+/// Runs all cases at once.
 pub(crate) fn in_parallel<T: Send>(cases: impl IntoIterator<Item = T>, test: impl Fn(T) + Sync) {
     thread::scope(|scope| {
         for case in cases {

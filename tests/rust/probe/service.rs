@@ -1,16 +1,26 @@
 //! An order service with switchable defects. It keeps its own list of rows, independent of the probe's count.
 
 use std::collections::HashMap;
-use std::io::{Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::io::Write as _;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Weak, mpsc};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use std::{fs, process, thread};
 
 use parking_lot::Mutex;
 use serde_json::{Value, json};
+use tokio::net::TcpListener;
+use tokio::time::{Instant, sleep};
+
+use crate::probe::connection::{Connection, Request};
+
+/// Numbers the services, the keys and the orders.
+static NEXT_NUMBER: AtomicU64 = AtomicU64::new(1);
+
+fn next_number() -> u64 {
+    NEXT_NUMBER.fetch_add(1, Ordering::Relaxed)
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Quirk {
@@ -42,6 +52,8 @@ pub(crate) enum Quirk {
     StuckOnError,
     WritesBeforeError,
     ShortRetention,
+    /// Pauses for 4.5 s before the tenth request with a key, which begins the second burst of a diagnosis.
+    Stalls,
     KeysInMemory,
     EmptyReplay,
     /// Keeps keys apart for each MCP session.
@@ -120,46 +132,6 @@ pub(crate) enum Quirk {
     SlowWorker,
 }
 
-pub(crate) struct Request {
-    pub(crate) method: String,
-    path: String,
-    headers: HashMap<String, String>,
-    bytes: Vec<u8>,
-    pub(crate) body: Value,
-}
-
-impl Request {
-    pub(crate) fn read_head(mut stream: &TcpStream) -> Option<Self> {
-        let mut head = Vec::new();
-        while !head.ends_with(b"\r\n\r\n") {
-            // Peeking leaves the body unread.
-            let mut buffer = [0; 1024];
-            let available = stream.peek(&mut buffer).ok().filter(|available| *available > 0)?;
-            let end = buffer[..available].windows(4).position(|window| window == b"\r\n\r\n");
-            let part = &mut buffer[..end.map_or(1, |end| end + 4)];
-            stream.read_exact(part).ok()?;
-            head.extend(part.iter());
-        }
-        let head = String::from_utf8(head).ok()?;
-        let mut words = head.split(' ').map(str::to_owned);
-        let fields = head.lines().filter_map(|line| line.split_once(": "));
-        let headers = fields.map(|(name, value)| (name.to_lowercase(), value.to_owned())).collect();
-        Some(Self { method: words.next()?, path: words.next()?, headers, bytes: Vec::new(), body: Value::Null })
-    }
-
-    /// Reads what is left of the body, and returns whether it is complete.
-    pub(crate) fn read_body(&mut self, stream: &TcpStream) -> bool {
-        let length = self.header("content-length").parse().unwrap_or(0);
-        _ = stream.take((length - self.bytes.len()) as u64).read_to_end(&mut self.bytes);
-        self.body = serde_json::from_slice(&self.bytes).unwrap_or_default();
-        self.bytes.len() == length
-    }
-
-    pub(crate) fn header(&self, name: &str) -> &str {
-        self.headers.get(name).map_or("", String::as_str)
-    }
-}
-
 #[derive(Clone)]
 struct Response {
     status: u16,
@@ -175,6 +147,8 @@ fn error(status: u16, message: &str) -> Response {
 struct Entry {
     fingerprint: String,
     created: Instant,
+    /// Higher for a later key, even within one instant.
+    number: u64,
     /// `None` while the handler runs.
     response: Option<Response>,
 }
@@ -186,32 +160,9 @@ pub(crate) struct Row {
     item: Value,
 }
 
-/// A connection's place in the queue for the key store. Dropping it lets the next connection in. Without the queue, the
-/// thread of a retry could overtake that of the request which the probe has just abandoned.
-struct QueuePlace {
-    /// Each channel carries nothing, and closes when its sender is dropped.
-    previous: mpsc::Receiver<()>,
-    _next: mpsc::Sender<()>,
-}
-
-impl QueuePlace {
-    fn wait(&self) {
-        _ = self.previous.recv();
-    }
-}
-
-impl Drop for QueuePlace {
-    /// A connection that needs no key, such as a count, must not let a later one past an earlier one.
-    fn drop(&mut self) {
-        self.wait();
-    }
-}
-
 #[derive(Default)]
 pub(crate) struct Service {
     pub(crate) url: String,
-    /// The origin of a second port of the same service.
-    pub(crate) second_url: String,
     /// A directory for this test. Creating the file `restarted` in it simulates a restart.
     pub(crate) dir: PathBuf,
     pub(crate) rows: Mutex<Vec<Row>>,
@@ -222,48 +173,53 @@ pub(crate) struct Service {
     blocked_until: Mutex<Option<Instant>>,
     quirks: Vec<Quirk>,
     keys: Mutex<HashMap<String, Entry>>,
+    requests_by_key: Mutex<HashMap<String, usize>>,
 }
 
 impl Service {
+    /// A service for the simulated clock. Nothing listens at its URL.
+    pub(crate) fn new(quirks: &[Quirk]) -> Arc<Self> {
+        Self::at("127.0.0.1:1", quirks)
+    }
+
+    /// A service on a loopback port, with the real clock.
     pub(crate) fn start(quirks: &[Quirk]) -> Arc<Self> {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let address = listener.local_addr().unwrap();
-        let dir = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("probe-{}", address.port()));
-        _ = std::fs::remove_dir_all(&dir);
-        std::fs::create_dir_all(&dir).unwrap();
-        let url = format!("http://{address}/orders");
-        let second = TcpListener::bind("127.0.0.1:0").unwrap();
-        let second_url = format!("http://{}", second.local_addr().unwrap());
-        let service = Arc::new(Self { url, second_url, dir, quirks: quirks.to_vec(), ..Self::default() });
-        for listener in [listener, second] {
-            let weak = Arc::downgrade(&service);
-            thread::spawn(move || {
-                let (_, mut end_of_queue) = mpsc::channel();
-                while let (Ok((stream, _)), Some(service)) = (listener.accept(), Weak::upgrade(&weak)) {
-                    let (next, new_end) = mpsc::channel();
-                    let place = QueuePlace { previous: std::mem::replace(&mut end_of_queue, new_end), _next: next };
-                    thread::spawn(move || service.serve(stream, place));
-                }
-            });
-        }
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0")).unwrap();
+        let service = Self::at(&listener.local_addr().unwrap().to_string(), quirks);
+
+        let weak = Arc::downgrade(&service);
+        let accept = async move {
+            while let (Ok((stream, _)), Some(service)) = (listener.accept().await, weak.upgrade()) {
+                tokio::spawn(service.serve(Connection::new(stream)));
+            }
+        };
+        thread::spawn(move || runtime.block_on(accept));
         service
+    }
+
+    fn at(address: &str, quirks: &[Quirk]) -> Arc<Self> {
+        let dir = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("probe-{}-{}", process::id(), next_number()));
+        _ = fs::remove_dir_all(&dir);
+        fs::create_dir_all(&dir).unwrap();
+        Arc::new(Self { url: format!("http://{address}/orders"), dir, quirks: quirks.to_vec(), ..Self::default() })
     }
 
     fn has(&self, quirk: Quirk) -> bool {
         self.quirks.contains(&quirk)
     }
 
-    fn serve(self: Arc<Self>, mut stream: TcpStream, place: QueuePlace) {
+    pub(crate) async fn serve(self: Arc<Self>, mut connection: Connection) {
         *self.connections.lock() += 1;
-        let Some(mut request) = Request::read_head(&stream) else { return };
-        if !request.read_body(&stream) {
+        let Some(mut request) = connection.read_head().await else { return };
+        if !connection.read_body(&mut request).await {
             if !self.has(Quirk::AcceptsHalfBody) {
                 return;
             }
             request.body = json!({ "item": "half" });
         }
         if self.has(Quirk::McpSessions) || self.has(Quirk::McpStateless) {
-            return self.serve_mcp(request, stream, place);
+            return self.serve_mcp(request, connection).await;
         }
         let mut response =
             if self.has(Quirk::VendorType) && request.header("content-type") != "application/vnd.shop+json" {
@@ -271,7 +227,7 @@ impl Service {
             } else if request.method == "GET" || request.path == "/count" {
                 self.count(&request)
             } else {
-                self.post(&request, &stream, place)
+                self.post(&request, &mut connection).await
             };
         if self.has(Quirk::OrderNumbers) && response.status == 201 {
             let number = format!("A-{}", response.body["id"]);
@@ -304,11 +260,11 @@ impl Service {
         }
         let head =
             format!("HTTP/1.1 {} X\r\n{}content-length: {}\r\n\r\n", response.status, response.headers, body.len());
-        _ = stream.write_all(&[head.into_bytes(), body].concat());
+        connection.send(&[head.into_bytes(), body].concat()).await;
     }
 
     /// Presents `post` as the tool `order`, and answers in an event stream.
-    fn serve_mcp(self: &Arc<Self>, mut request: Request, mut stream: TcpStream, place: QueuePlace) {
+    async fn serve_mcp(self: &Arc<Self>, mut request: Request, mut connection: Connection) {
         let message = request.body.take();
         request.body = message["params"]["arguments"].clone();
         let has_sessions = self.has(Quirk::McpSessions);
@@ -324,7 +280,7 @@ impl Service {
             (_, Some("count")) => ("result", json!({ "structuredContent": { "result": self.rows.lock().len() } })),
             (_, Some("order")) if lacks_header => ("error", json!({ "code": -32_020 })),
             (_, Some("order")) => {
-                let Response { status, body, .. } = self.post(&request, &stream, place);
+                let Response { status, body, .. } = self.post(&request, &mut connection).await;
                 let text =
                     body["error"].as_str().map_or_else(|| format!("created order {}", body["id"]), str::to_owned);
                 ("result", json!({ "content": [{ "type": "text", "text": text }], "isError": status >= 400 }))
@@ -334,7 +290,7 @@ impl Service {
         let event = json!({ "jsonrpc": "2.0", "id": message["id"], member: content });
         let session = *self.connections.lock();
         let head = format!("HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\nmcp-session-id: s{session}\r\n\r\n");
-        _ = stream.write_all(format!("{head}: hello\n\ndata: {event}\n\n").as_bytes());
+        connection.send(format!("{head}: hello\n\ndata: {event}\n\n").as_bytes()).await;
     }
 
     fn count(&self, request: &Request) -> Response {
@@ -365,7 +321,7 @@ impl Service {
     }
 
     /// The idempotency layer.
-    fn post(self: &Arc<Self>, request: &Request, stream: &TcpStream, place: QueuePlace) -> Response {
+    async fn post(self: &Arc<Self>, request: &Request, connection: &mut Connection) -> Response {
         let turn = {
             let mut received = self.writes_received.lock();
             *received += 1;
@@ -373,7 +329,7 @@ impl Service {
         };
         let worker =
             self.quirks.iter().find_map(|quirk| if let Quirk::Workers(n) = quirk { Some(turn % n) } else { None });
-        if self.has(Quirk::KeysInMemory) && std::fs::remove_file(self.dir.join("restarted")).is_ok() {
+        if self.has(Quirk::KeysInMemory) && fs::remove_file(self.dir.join("restarted")).is_ok() {
             self.keys.lock().clear();
         }
         for quirk in &self.quirks {
@@ -387,6 +343,9 @@ impl Service {
             }
         }
         let key = self.key(request);
+        if self.has(Quirk::Stalls) && self.is_tenth_request_with(key) {
+            sleep(Duration::from_millis(4_500)).await;
+        }
         if self.has(Quirk::RateLimit) && self.is_rate_limited() {
             return Response { headers: "retry-after: 0.3\r\n".to_owned(), ..error(429, "slow down") };
         } else if self.has(Quirk::ShortKeys) && key.len() > 16 {
@@ -398,7 +357,7 @@ impl Service {
         } else if key.is_empty() && self.has(Quirk::RequiresKey) {
             return error(400, "a key is required");
         } else if (key.is_empty() && !self.has(Quirk::SharesEmptyKey)) || self.has(Quirk::IgnoresKey) {
-            return self.handle(request);
+            return self.handle(request).await;
         }
         let body = request.body.to_string();
         let bytes = String::from_utf8_lossy(&request.bytes);
@@ -419,13 +378,13 @@ impl Service {
         .join("|");
         let body = if self.has(Quirk::RawFingerprint) { bytes.into() } else { body };
         let fingerprint = body + if self.has(Quirk::FingerprintsTracing) { request.header("traceparent") } else { "" };
-        let entry = Entry { fingerprint, created: Instant::now(), response: None };
-        if let Some(response) = self.claim(&slot, &entry, request, place) {
+        let entry = Entry { fingerprint, created: Instant::now(), number: next_number(), response: None };
+        if let Some(response) = self.claim(&slot, &entry, request).await {
             return response;
         }
-        let response = self.handle(request);
+        let response = self.handle(request).await;
         let failed = response.status >= 400;
-        let hung_up = has_hung_up(stream);
+        let hung_up = connection.has_hung_up().await;
         if hung_up && self.has(Quirk::RollsBackOnHangUp) {
             self.rows.lock().retain(|row| row.key != key);
         }
@@ -437,6 +396,11 @@ impl Service {
             self.keys.lock().insert(slot, Entry { response: Some(response.clone()), ..entry });
         }
         response
+    }
+
+    fn is_tenth_request_with(&self, key: &str) -> bool {
+        let mut requests = self.requests_by_key.lock();
+        *requests.entry(key.to_owned()).and_modify(|count| *count += 1).or_insert(1) == 10
     }
 
     fn is_rate_limited(&self) -> bool {
@@ -451,23 +415,9 @@ impl Service {
     }
 
     /// Takes the key, or returns the response for a key that is already taken.
-    fn claim(self: &Arc<Self>, slot: &str, entry: &Entry, request: &Request, place: QueuePlace) -> Option<Response> {
-        place.wait();
-        let mut place = Some(place);
+    async fn claim(self: &Arc<Self>, slot: &str, entry: &Entry, request: &Request) -> Option<Response> {
         loop {
-            let mut keys = self.keys.lock();
-            drop(place.take());
-            keys.retain(|_, known| {
-                !self.has(Quirk::ShortRetention) || known.created.elapsed() < Duration::from_secs(4)
-            });
-            let Some(known) = keys.get(slot).cloned() else {
-                self.evict(&mut keys);
-                if !self.has(Quirk::NoLock) {
-                    keys.insert(slot.to_owned(), entry.clone());
-                }
-                return None;
-            };
-            drop(keys);
+            let known = self.find_or_lock(slot, entry)?;
             for quirk in &self.quirks {
                 if let (Quirk::RefusesUsedKey(status, message), Some(stored)) = (quirk, &known.response) {
                     let mut refusal = error(*status, message);
@@ -483,7 +433,7 @@ impl Service {
             }
             match known.response {
                 Some(stored) => return Some(self.replay(stored, request)),
-                None if self.has(Quirk::WaitsForLock) => thread::sleep(Duration::from_millis(5)),
+                None if self.has(Quirk::WaitsForLock) => sleep(Duration::from_millis(5)).await,
                 None if self.has(Quirk::LockIsSuccess(200)) || self.has(Quirk::LockIsSuccess(202)) => {
                     let status = if self.has(Quirk::LockIsSuccess(200)) { 200 } else { 202 };
                     let id = (status == 202).then_some(("id".to_owned(), json!(0)));
@@ -495,12 +445,27 @@ impl Service {
         }
     }
 
+    /// The entry of a known key. A new key is locked instead.
+    fn find_or_lock(&self, slot: &str, entry: &Entry) -> Option<Entry> {
+        let mut keys = self.keys.lock();
+        keys.retain(|_, known| !self.has(Quirk::ShortRetention) || known.created.elapsed() < Duration::from_secs(4));
+        if let Some(known) = keys.get(slot) {
+            return Some(known.clone());
+        }
+
+        self.evict(&mut keys);
+        if !self.has(Quirk::NoLock) {
+            keys.insert(slot.to_owned(), entry.clone());
+        }
+        None
+    }
+
     /// Makes room for a new key among the completed ones.
     fn evict(&self, keys: &mut HashMap<String, Entry>) {
-        let mut newest: Vec<Instant> = keys.values().map(|entry| entry.created).collect();
+        let mut newest: Vec<u64> = keys.values().map(|entry| entry.number).collect();
         newest.sort_by(|one, other| other.cmp(one));
         keys.retain(|_, entry| {
-            let rank = newest.iter().position(|created| *created == entry.created).unwrap();
+            let rank = newest.iter().position(|number| *number == entry.number).unwrap();
             !self.quirks.iter().any(|quirk| matches!(quirk, Quirk::KeepsKeys(kept) if rank + 1 >= *kept))
         });
     }
@@ -520,7 +485,7 @@ impl Service {
                 Quirk::ReplaysLatest => {
                     let keys = self.keys.lock();
                     let latest =
-                        keys.values().filter(|entry| entry.response.is_some()).max_by_key(|entry| entry.created);
+                        keys.values().filter(|entry| entry.response.is_some()).max_by_key(|entry| entry.number);
                     stored = latest.and_then(|entry| entry.response.clone()).unwrap_or(stored);
                 }
                 Quirk::LosesLocation => stored.headers.clear(),
@@ -534,13 +499,8 @@ impl Service {
         stored
     }
 
-    fn handle(self: &Arc<Self>, request: &Request) -> Response {
-        static NEXT_ID: AtomicU64 = AtomicU64::new(1);
-        // Timing defects get a window that stays open under CPU load.
-        let is_timed = [Quirk::NoLock, Quirk::ForgetsOnHangUp, Quirk::StuckOnHangUp, Quirk::RollsBackOnHangUp]
-            .iter()
-            .any(|quirk| self.has(*quirk));
-        thread::sleep(Duration::from_millis(if is_timed { 200 } else { 10 }));
+    async fn handle(self: &Arc<Self>, request: &Request) -> Response {
+        sleep(Duration::from_millis(20)).await;
         let item = &request.body["item"];
         if item == "boom" {
             if self.has(Quirk::WritesBeforeError) {
@@ -564,7 +524,7 @@ impl Service {
             201
         } else if self.has(Quirk::OverwritesRows) {
             let mut rows = self.rows.lock().clone();
-            thread::sleep(Duration::from_millis(100));
+            sleep(Duration::from_millis(100)).await;
             rows.push(self.row(request));
             *self.rows.lock() = rows;
             201
@@ -575,7 +535,7 @@ impl Service {
         if self.has(Quirk::ConstantResponse) {
             return Response { status, headers: String::new(), body: json!({ "ok": true, "item": item }) };
         }
-        let id = NEXT_ID.fetch_add(1, Ordering::Relaxed);
+        let id = next_number();
         Response { status, headers: format!("location: /orders/{id}\r\n"), body: json!({ "id": id, "item": item }) }
     }
 
@@ -594,19 +554,12 @@ impl Service {
     fn write_later(self: &Arc<Self>, request: &Request, delay: Duration) {
         let service = Arc::clone(self);
         let row = self.row(request);
-        thread::spawn(move || {
-            thread::sleep(delay);
+        tokio::spawn(async move {
+            sleep(delay).await;
             if service.has(Quirk::ForgetsWhenWritten) {
                 service.keys.lock().retain(|slot, _| !slot.contains(&row.key));
             }
             service.rows.lock().push(row);
         });
     }
-}
-
-pub(crate) fn has_hung_up(stream: &TcpStream) -> bool {
-    stream.set_nonblocking(true).unwrap();
-    let is_closed = matches!(stream.peek(&mut [0]), Ok(0));
-    stream.set_nonblocking(false).unwrap();
-    is_closed
 }

@@ -30,9 +30,9 @@ impl Runner<'_> {
             tokio::time::sleep(super::TIME_TO_STORE_RESPONSE).await;
             for _ in 0..DIAGNOSIS_BURSTS {
                 self.send_burst(&request).await;
+                // Count now, to tell the effects of this burst from those of later requests.
+                self.count_until_steady().await;
             }
-            // Count now, to tell the effects of the bursts from those of the retries.
-            self.count_until_steady().await;
             for _ in 0..DIAGNOSIS_RETRIES {
                 self.send(Role::Retry, &request).await;
             }

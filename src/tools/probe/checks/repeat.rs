@@ -151,7 +151,9 @@ impl Runner<'_> {
             // Give the service time to store its response and unlock the key. A refusal by the lock could otherwise be
             // mistaken for a refusal of the reordered JSON.
             sleep(TIME_TO_STORE_RESPONSE).await;
-            *request.http.body_mut() = reorder(request.http.body());
+            let rewritten = reorder(request.http.body());
+            self.observations.has_reordered_members = rewritten.is_reordered;
+            *request.http.body_mut() = rewritten.json;
 
             // The service may take the reordered JSON for another payload, and refuse it with a 422. Stop retrying
             // at that refusal too.

@@ -1,10 +1,11 @@
 //! The `restart` check: completes a request, runs `--restart-command`, and retries to see whether the key survived.
 
 use std::process::{ExitStatus, Stdio};
-use std::time::{Duration, Instant};
-use std::{fmt, io};
+use std::time::Duration;
+use std::{fmt, io, thread};
 
-use tokio::time::sleep;
+use tokio::task::spawn_blocking;
+use tokio::time::{Instant, sleep};
 
 use crate::probe::Check;
 use crate::probe::runner::{POLL_INTERVAL, Runner};
@@ -56,7 +57,8 @@ impl Runner<'_> {
     async fn restart_service(&mut self, request: &Request) -> Result<(), RestartError> {
         // Forget any MCP sessions, and stop an MCP server that the probe has started, so that the retry starts afresh.
         self.transport.reset();
-        run_command(self.target.options.restart_command.as_deref().unwrap_or_default()).await?;
+        let command = self.target.options.restart_command.clone().unwrap_or_default();
+        spawn_blocking(move || run_command(&command)).await.map_err(|error| RestartError::Io(error.into()))??;
 
         let deadline = Instant::now() + self.target.timeout();
         // Wait until the service is back. Its count needs a new baseline, because a service that keeps its effects in
@@ -72,17 +74,17 @@ impl Runner<'_> {
 }
 
 /// Runs a shell command. Its background children keep running, since the restarted service may be one of them.
-async fn run_command(command: &str) -> Result<(), RestartError> {
+fn run_command(command: &str) -> Result<(), RestartError> {
     let mut shell = retryscope_platform::process::shell(command);
     // A service that inherited our output would keep the caller's pipe open.
     shell.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     let mut child = shell.spawn().map_err(RestartError::Io)?;
-    let deadline = Instant::now() + COMMAND_TIMEOUT;
-    while Instant::now() < deadline {
+    let started = std::time::Instant::now();
+    while started.elapsed() < COMMAND_TIMEOUT {
         match child.try_wait().map_err(RestartError::Io)? {
             Some(status) if status.success() => return Ok(()),
             Some(status) => return Err(RestartError::Failed(status)),
-            None => sleep(POLL_INTERVAL).await,
+            None => thread::sleep(POLL_INTERVAL),
         }
     }
     _ = child.kill();

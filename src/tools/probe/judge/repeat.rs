@@ -39,14 +39,19 @@ impl Judge<'_> {
     pub(super) fn judge_reordered_json(&self) -> RuleResult<Finding> {
         self.ensure_first_succeeded_with_effect()?;
         self.ensure_no_duplicate()?;
+        let is_reordered = self.observations.has_reordered_members;
+        let occasion = if is_reordered { "with reordered JSON" } else { "with other spacing" };
         let retry = self.trial.last();
         if retry.is_refused() && !self.retry_got_final_answer() {
             let status = retry.describe_status();
-            return Ok(warn(format!(
-                "a retry with reordered JSON got {status}, so clients must resend the same bytes"
-            )));
+            return Ok(warn(format!("a retry {occasion} got {status}, so clients must resend the same bytes")));
         }
-        self.judge_later_retry("with reordered JSON")
+
+        let mut finding = self.judge_later_retry(occasion)?;
+        if !is_reordered {
+            finding.summary += "; the order was not tested, because no object in --data has two members";
+        }
+        Ok(finding)
     }
 
     /// The check's first trial has a single retry. Its later trials are rounds of simultaneous copies.

@@ -20,9 +20,9 @@
 //! | `Noisy` | Fell, or rose when no effect was due | Someone else writes to the service. |
 
 use std::mem;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::{POLL_INTERVAL, Runner};
 use crate::count::{CountError, CountTool};

@@ -4,14 +4,14 @@
 //! but the last byte, wait at a barrier, and then write that byte together. hyper offers no such control, so this
 //! module writes requests itself, and uses hyper only to parse the responses.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use http_body_util::Empty;
 use hyper::Response;
 use hyper::body::Bytes;
 use hyper::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, duplex};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::{Completion, SendMode, SyncPoint};
 use crate::http::client::{self, Client, ClientError, Stream};

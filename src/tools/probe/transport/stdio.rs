@@ -9,12 +9,12 @@
 use std::ffi::OsString;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use hyper::Response;
 use serde_json::{Value, json};
 use tokio::sync::mpsc::{Receiver, Sender, WeakSender};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::{Completion, SendMode};
 use crate::http::client::ClientError;

@@ -7,7 +7,9 @@
 //! Each `reproduce_*` method runs a new trial. If that trial shows the defect too, it replaces the stored trial.
 
 use std::iter::repeat_n;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use tokio::time::Instant;
 
 use crate::probe::Check;
 use crate::probe::catalog::LOCKED_RETRIES_MAX;

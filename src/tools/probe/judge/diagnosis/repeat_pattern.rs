@@ -8,6 +8,7 @@
 //! |---|---|---|
 //! | 1, 1 | 1, 1, 1 | `NoneRuns` |
 //! | 2*, 2 | 2, 2, 2 | `KeyLostOnce` |
+//! | 1, 1, and later 2*, 2 | 2, 2, 2 | `KeyLostOnce` |
 //! | 1, 1 | 2*, 2, 2 | `KeyLostOnce` |
 //! | 2*, 1 | 1, 2, 1 | `OncePerWorker` |
 //! | 1, 1 | 2*, 1, 2 | `OncePerWorker` |
@@ -16,6 +17,7 @@
 //! | 2*, 3* | 4*, 5*, 6* | `AllRun` |
 
 use super::handler_runs::{are_probably_different, count_handler_runs};
+use crate::probe::catalog::COPIES_PER_ROUND;
 use crate::probe::comparison::{ResponseComparison, ResultRelation};
 use crate::probe::observations::Observations;
 use crate::probe::reply::Reply;
@@ -69,9 +71,8 @@ pub(super) fn classify_repeats(observations: &Observations) -> Option<RepeatPatt
     // worker seems to have a store of its own.
     let is_any_retry_recognised = retries_that_ran < retries_sent;
     let shows_second_store = if retries_that_ran == 0 {
-        // A copy made order 2. The copies have no known sequence, so any repeat that got order 1 is taken to show a
-        // second store.
-        any_repeat_may_have_first_result(trial, &comparison)
+        // A copy made order 2.
+        first_result_may_outlast_new_one(trial, observations, &comparison)
     } else {
         // A retry made order 2. Retries have a sequence, so order 1 must come back afterwards, as when they get the
         // orders 2, 1 and 2.
@@ -98,17 +99,35 @@ fn any_result_differs_from_first(trial: &Trial, comparison: &ResponseComparison)
         .is_some_and(|first| trial.successes().any(|reply| are_probably_different(comparison, reply, first)))
 }
 
-/// Whether any copy or retry may have got order 1. A copy that was told to come back later got no order, and is
-/// skipped.
-fn any_repeat_may_have_first_result(trial: &Trial, comparison: &ResponseComparison) -> bool {
-    let Some((first, repeats)) = trial.exchanges.split_first() else { return true };
+/// Whether a repeat may have got order 1 during or after the copy that made order 2. If order 1 came only before that, the
+/// key may simply have expired in between.
+fn first_result_may_outlast_new_one(
+    trial: &Trial,
+    observations: &Observations,
+    comparison: &ResponseComparison,
+) -> bool {
+    let Some((first, repeats)) = trial.exchanges.split_first() else { return false };
+    // Only a clear difference rules the first result out, because even a replay may differ a little.
+    let has_new_result = |repeat: &Exchange| match (repeat.success(), first.success()) {
+        (Some(reply), Some(original)) => comparison.compare_results(reply, original) == ResultRelation::Different,
+        _ => false,
+    };
+    // A copy that was told to come back later got no order.
     let is_deferred_copy = |repeat: &Exchange| repeat.role == Role::Copy && repeat.is_retry_later_error();
-    repeats.iter().filter(|repeat| !is_deferred_copy(repeat)).any(|repeat| match (repeat.success(), first.success()) {
-        // Only a clear difference rules the first result out, because even a replay may differ a little.
-        (Some(reply), Some(original)) => comparison.compare_results(reply, original) != ResultRelation::Different,
-        // A failure rules nothing out.
-        _ => true,
-    })
+    let first_new = repeats.iter().find(|repeat| has_new_result(repeat));
+    let mut candidates = repeats.iter().filter(|repeat| {
+        !has_new_result(repeat)
+            && !is_deferred_copy(repeat)
+            && first_new.is_none_or(|new| repeat.ended_at > new.sent_at)
+    });
+
+    // A refusal, or a response such as `{"ok": true}`, may belong to either order. It counts only if the first burst ran,
+    // which comes too soon for a key to expire.
+    let first_burst_end = trial.with_role(Role::Copy).take(COPIES_PER_ROUND).map(|copy| copy.ended_at).max();
+    let is_in_first_burst =
+        |exchange: &Exchange| exchange.role == Role::Copy && Some(exchange.ended_at) <= first_burst_end;
+    let has_first_burst_run = count_handler_runs(trial, observations, is_in_first_burst) > 0;
+    candidates.any(|repeat| has_first_burst_run || (first_new.is_some() && repeat.success().is_some()))
 }
 
 /// Whether a result was replayed after a later one had been made.
