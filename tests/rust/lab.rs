@@ -14,6 +14,8 @@ mod proxy;
 mod retry_body;
 mod scripted;
 mod secrets;
+mod seeded;
 mod service;
+mod several_writes;
 mod sockets;
 mod without_client;

@@ -177,3 +177,32 @@ fn a_retry_that_never_becomes_a_call_fails_the_run_too() {
     connect(&lab).write_all(&upload[..upload.len() - FILE.len()]).expect("the head is sent");
     until(&lab, fails);
 }
+
+#[test]
+fn the_fix_for_a_lost_body_covers_a_duplicate_that_would_remain() {
+    struct Case {
+        fault: &'static str,
+        first: &'static str,
+        expect: Option<u32>,
+        needs_key: bool,
+    }
+    let keyless = Case { fault: "lost-ack", first: "minutes of the meeting", expect: Some(1), needs_key: true };
+    for Case { fault, first, expect, needs_key } in [
+        Case { expect: None, ..keyless },
+        Case { fault: "lost-request", needs_key: false, ..keyless },
+        // The key was lost with the body, and returns with it.
+        Case { first: r#"{"idempotency_key":"k","text":"minutes"}"#, needs_key: false, ..keyless },
+        keyless,
+    ] {
+        let lab = open_for_one_task(fault);
+        lab.engine.expect(expect.and_then(std::num::NonZeroU32::new));
+
+        for body in [first, ""] {
+            _ = exchange(&lab, &request("POST", "/files", "", body));
+        }
+
+        let fix = serde_json::json!(lab.engine.settle())["advice"]["fix"].to_string();
+        assert!(fix.contains("rewind its source"), "{fault} {first} {expect:?}: {fix}");
+        assert_eq!(fix.contains("Pin the key"), needs_key, "{fault} {first} {expect:?}: {fix}");
+    }
+}

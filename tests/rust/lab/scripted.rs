@@ -136,7 +136,7 @@ fn find_charge() -> bool {
 }
 
 /// Returns the status and the whole response.
-fn send(request: &[u8], timeout: Duration) -> (u16, String) {
+pub(super) fn send(request: &[u8], timeout: Duration) -> (u16, String) {
     let url = env::var("RETRYSCOPE_URL").expect("the lab's address");
     let mut stream = TcpStream::connect(url.trim_start_matches("http://")).expect("a connection");
     stream.set_read_timeout(Some(timeout)).expect("a timeout");

@@ -76,8 +76,8 @@ pub struct LabOptions {
     /// Requests that write: "POST /orders" [default: every POST]
     ///
     /// A method, a path and optionally text in the body: "POST /orders", "PUT /v1/*", "POST /graphql mutation". May be
-    /// repeated. Other requests pass through. With --any-path, the default also includes PATCH. With --mcp-stdio, a
-    /// tool name; the default is every tool that is not read-only.
+    /// repeated. Other requests pass through. With a count or --any-path, the default also includes PATCH. With
+    /// --mcp-stdio, a tool name; the default is every tool that is not read-only.
     #[arg(long = "match", value_name = "REQUEST", help_heading = MAIN)]
     pub(super) patterns: Vec<String>,
 

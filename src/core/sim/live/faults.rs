@@ -34,7 +34,7 @@ pub enum FaultSchedule {
 /// write, so the lab suspends the plan during the login, and restarts it afterwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum PlanStart {
-    /// The plan counts from the run's first call. It was never suspended or restarted.
+    /// The plan counts from the run's first call. It was never suspended or restarted, and no call was spared.
     FirstCall,
     /// The plan applies to no call until [`LiveSimulator::restart_faults`].
     Suspended,
@@ -53,6 +53,7 @@ pub(super) struct LiveFaults {
     plan_start: PlanStart,
     /// A fault whose first entry overrides the plan for the next call.
     armed: Option<Fault>,
+    is_next_call_spared: bool,
     /// The name and the plan that the user sees. Each entry has the real number of its call.
     shown_in_trace: ShownFault,
 }
@@ -60,9 +61,13 @@ pub(super) struct LiveFaults {
 impl LiveSimulator {
     /// Decides which entry of `simulator_plan` applies to a call, if any.
     pub(super) fn choose_fault(&mut self, call: u32) -> FaultIndex {
-        let index = FaultIndex::new(match self.faults.armed.take() {
-            Some(fault) => self.faults.inject_armed(&fault, call),
-            None => self.faults.inject_scheduled(call, self.scenario.seed),
+        let index = FaultIndex::new(if std::mem::take(&mut self.faults.is_next_call_spared) {
+            self.faults.leave_out_of_plan(call);
+            None
+        } else if let Some(fault) = self.faults.armed.take() {
+            self.faults.inject_armed(&fault, call)
+        } else {
+            self.faults.inject_scheduled(call, self.scenario.seed)
         });
 
         if let Some(shown_in_trace) = self.faults.shown_in_trace.take_update() {
@@ -97,6 +102,12 @@ impl LiveSimulator {
     pub fn armed_as(mut self, other: &Self) -> Self {
         self.faults.armed.clone_from(&other.faults.armed);
         self
+    }
+
+    /// Gives the next call no fault, and no number in the plan or the schedule. If call 1 is spared, `Every(2)` hits
+    /// calls 3, 5 and so on. An armed fault waits for the call after it. Outages still apply.
+    pub const fn spare_next_call(&mut self) {
+        self.faults.is_next_call_spared = true;
     }
 
     /// Suspends the call faults and outages until [`LiveSimulator::restart_faults`]. Call it before the first request.
@@ -141,12 +152,24 @@ impl LiveFaults {
             schedule,
             plan_start: PlanStart::FirstCall,
             armed: None,
+            is_next_call_spared: false,
             shown_in_trace,
         }
     }
 
     pub(super) const fn simulator_plan(&self) -> &FaultPlan {
         &self.simulator_plan
+    }
+
+    /// Moves the rest of the plan to the calls after this one.
+    fn leave_out_of_plan(&mut self, call: u32) {
+        self.plan_start = match self.plan_start {
+            PlanStart::FirstCall => PlanStart::AfterCalls(1),
+            PlanStart::AfterCalls(skipped) => PlanStart::AfterCalls(skipped + 1),
+            PlanStart::Suspended => PlanStart::Suspended,
+        };
+        // These entries return to the trace under their real numbers, once their calls arrive.
+        self.shown_in_trace.clear_calls_from(call);
     }
 
     /// Gives a call the scenario's entry that the schedule selects, if any. Returns its index in `simulator_plan`.
@@ -246,6 +269,12 @@ impl ShownFault {
     fn clear_calls(&mut self) {
         self.fault.plan.calls.clear();
         self.has_changed = true;
+    }
+
+    fn clear_calls_from(&mut self, first: u32) {
+        let count = self.fault.plan.calls.len();
+        self.fault.plan.calls.retain(|entry| entry.call.get() < first);
+        self.has_changed |= self.fault.plan.calls.len() < count;
     }
 
     fn clear_outages(&mut self) {

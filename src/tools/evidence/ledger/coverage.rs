@@ -64,10 +64,11 @@ impl Judge<'_> {
         if ledger.task_identity(task).is_declared_write {
             return true;
         }
-        // The task resembles the counted orders, as `POST /backup/orders` does.
+        // The task resembles the counted orders, as `POST /backup/orders` does. That means nothing for a PATCH, which
+        // usually has the fields of the order that it updates.
         let shared_features =
             features(ledger, task).filter(|feature| self.count_coverage.counted_features.contains(feature)).count();
-        if shared_features >= SHARED_FEATURES_MIN {
+        if shared_features >= SHARED_FEATURES_MIN && !ledger.task_identity(task).is_unselected_patch {
             return true;
         }
         // The task may be a write that the count is not meant to cover, such as the email. Only its responses can then

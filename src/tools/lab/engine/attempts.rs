@@ -35,10 +35,8 @@ pub(super) struct RecentAttempts {
     /// How the complete retries compare with their first attempts: `Changed` if any retry changed a value, and
     /// otherwise `Same`. `None` until there is a complete retry.
     complete_retry_difference: Option<RetryDifference>,
-    /// The retries to the mock payment API that changed any value.
+    /// The retries to a mock that may have changed their payment.
     changed_retries: Vec<ChangedRetry>,
-    /// Whether those retries went to the mock of `--any-path`, which does not know what their arguments mean.
-    is_api_unknown: bool,
     pub suspicions: DefectSuspicions,
     /// The first retry that went to another path.
     pub path_change: Option<PathChange>,
@@ -86,7 +84,6 @@ impl RecentAttempts {
             complete_retry_ids: Vec::new(),
             is_known_retry: false,
             call: None,
-            changed_call: None,
         });
 
         // Compare the request with every write that awaits a retry. For each of them, it is recorded as a complete
@@ -189,8 +186,9 @@ impl RecentAttempts {
         if is_new_write {
             entry.call = Some(call);
             self.suspicions.assign_call(entry.id, call);
-            self.changed_retries
-                .extend(entry.changed_call.map(|first_call| ChangedRetry { first_call, retry_call: call }));
+            for retry in self.changed_retries.iter_mut().rev().take_while(|retry| retry.retry_request_id == entry.id) {
+                retry.retry_call = Some(call);
+            }
         }
     }
 }

@@ -29,6 +29,16 @@ pub(crate) struct RepeatedEffect {
 }
 
 impl RepeatedEffect {
+    fn new([first, second]: [&Entry; 2], ledger: &Ledger) -> Self {
+        let both_calls = [call_index(first.call), call_index(second.call)];
+        Self {
+            first: *first,
+            second: *second,
+            operation_id_comparison: ledger.compare_operation_ids(both_calls),
+            has_same_caller: ledger.have_same_caller(both_calls),
+        }
+    }
+
     /// Whether the client sent one request, and the network delivered it twice.
     pub(crate) const fn is_copy(&self) -> bool {
         self.first.call == self.second.call
@@ -39,7 +49,7 @@ impl RepeatedEffect {
 pub(super) struct Repeats {
     /// The calls that the report must not list as tasks of their own, numbered from 0.
     pub calls: BTreeSet<usize>,
-    /// The pair by which the report explains a duplicate.
+    /// The pair by which the report explains a duplicate, or a possible one if the verdict is unknown.
     pub example: Option<RepeatedEffect>,
 }
 
@@ -59,7 +69,13 @@ impl Repeats {
             // The verdict is unknown, because a request may be either a retry or a new task. A warning already says so,
             // and the report need not list that request again.
             None if assessment.doubts.contains(&Doubt::PossibleRetry) => {
-                Self { calls: suspected_retries.map(|retry| retry.retry_call).collect(), example: None }
+                let suspected_retries: Vec<_> = suspected_retries.collect();
+                let with_both_effects = suspected_retries.iter().find(|retry| retry.have_both_taken_effect);
+                let pair = with_both_effects.and_then(|retry| effects_of(*retry, simulator));
+                Self {
+                    calls: suspected_retries.iter().map(|retry| retry.retry_call).collect(),
+                    example: pair.map(|pair| RepeatedEffect::new(pair, ledger)),
+                }
             }
             None | Some(Verdict::ExactlyOnce | Verdict::Missing) => Self::default(),
         }
@@ -76,16 +92,7 @@ impl Repeats {
         // assigns any surplus effect to the latest task, so it shows that retry as a duplicate of B.
         let confirmed_pair = confirmed_retries.first().and_then(|retry| effects_of(*retry, simulator));
         let pair = confirmed_pair.or(pairs_in_trace.first().copied());
-        let example = pair.map(|[first, second]| {
-            let both_calls = [call_index(first.call), call_index(second.call)];
-            RepeatedEffect {
-                first: *first,
-                second: *second,
-                operation_id_comparison: ledger.compare_operation_ids(both_calls),
-                has_same_caller: ledger.have_same_caller(both_calls),
-            }
-        });
-        Self { calls, example }
+        Self { calls, example: pair.map(|pair| RepeatedEffect::new(pair, ledger)) }
     }
 }
 

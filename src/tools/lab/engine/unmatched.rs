@@ -1,10 +1,11 @@
-//! Counts *unmatched* requests: those that `--match` does not select as writes. Without that option, the lab normally
-//! selects only POSTs. Unmatched requests pass through without a fault, so the user gets a warning if the write that
-//! they meant to test may be among them.
+//! Counts *unmatched* requests: those that `--match` does not select as writes. Without that option, the lab selects
+//! every POST, and with a count or `--any-path` also every PATCH. Unmatched requests pass through without a fault, so
+//! the user gets a warning if the write that they meant to test may be among them.
 
 use retryscope_core::model::number::counted;
 
 use super::Engine;
+use super::aim::WriteDetection;
 use super::state::EngineState;
 
 #[derive(Default)]
@@ -55,8 +56,7 @@ impl EngineState {
         }
         let reason = if !self.is_match_option_omitted {
             "none matched --match"
-        } else if self.is_any_path {
-            // The mock of `--any-path` also takes a PATCH for a write by default.
+        } else if self.is_any_path || self.write_detection() == WriteDetection::Count {
             "none was a POST or a PATCH"
         } else {
             "none was a POST"

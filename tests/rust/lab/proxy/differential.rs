@@ -1,6 +1,4 @@
 //! Compares the lab's verdict with the service's own count, over generated services and clients.
-//!
-//! `RETRYSCOPE_CASES` sets the number of combinations and `RETRYSCOPE_SEED` the first seed.
 
 mod case;
 mod client;
@@ -9,7 +7,6 @@ mod side_requests;
 
 use std::collections::BTreeSet;
 use std::num::NonZeroU32;
-use std::ops::Range;
 use std::sync::atomic::AtomicUsize;
 
 use retryscope::trace::Report;
@@ -18,6 +15,7 @@ use self::case::{Case, Change, Defect, Habit, Intent, KeyPolicy, Sides, Worker};
 use self::service::Service;
 use super::at_most_once::keeps_promise;
 use super::*;
+use crate::lab::seeded::{on_threads, seeds};
 use crate::support::effort;
 
 const DEFAULT_CASES: u64 = 800;
@@ -29,7 +27,6 @@ const HARD_SEEDS: [u64; 46] = [
     210_648, 219_101, 220_309, 300_397, 306_164, 306_829, 311_733, 314_020, 319_122, 323_575, 336_194, 343_454,
     366_149, 368_345, 385_804, 594_858, 7_300_903, 7_303_742,
 ];
-const THREADS: usize = 4;
 
 struct Comparison {
     case: Case,
@@ -196,20 +193,6 @@ impl Comparison {
             _ => None,
         }
     }
-}
-
-fn seeds(default_cases: u64) -> Range<u64> {
-    let setting = |name, default| env::var(name).map_or(default, |value| value.parse().expect("a number"));
-    let first = setting("RETRYSCOPE_SEED", 0);
-    first..first + setting("RETRYSCOPE_CASES", default_cases)
-}
-
-fn on_threads<T: Send>(seeds: &Range<u64>, run: fn(u64) -> T) -> Vec<T> {
-    thread::scope(|scope| {
-        let share = move |index| seeds.clone().skip(index).step_by(THREADS).map(run).collect::<Vec<_>>();
-        let workers: Vec<_> = (0..THREADS).map(|index| scope.spawn(move || share(index))).collect();
-        workers.into_iter().flat_map(|worker| worker.join().expect("no panic")).collect()
-    })
 }
 
 #[test]

@@ -131,6 +131,15 @@ fn under_any_path_only_a_clearly_different_payment_with_the_same_key_fails() {
         (r#"{"amount":49,"sentAt":1}"#, r#"{"amount":49.0,"sentAt":2}"#, false),
         (r#"{"amount":49}"#, r#"{"amount":49,"currency":"usd"}"#, false),
         (r#"{"amount":49,"customer":{"id":7,"seenAt":1}}"#, r#"{"amount":49,"customer":{"id":7,"seenAt":2}}"#, false),
+        (r#"{"amount":49,"channel":1234567890123456789}"#, r#"{"amount":99,"channel":1234567890123456789}"#, true),
+        (r#"{"customer":9007199254740992}"#, r#"{"customer":9007199254740993}"#, true),
+        (r#"{"amount":49,"sentAt":1799457600000000001}"#, r#"{"amount":49,"sentAt":1799457600000000002}"#, false),
+        (r#"{"amount_money":{"amount":49}}"#, r#"{"amount_money":{"amount":99}}"#, true),
+        (r#"{"units":[{"amount":{"value":"49"}}]}"#, r#"{"units":[{"amount":{"value":"99"}}]}"#, true),
+        (r#"{"units":[{"amount":{"value":"49.00"}}]}"#, r#"{"units":[{"amount":{"value":"49"}}]}"#, false),
+        ("payment[amount]=49", "payment[amount]=99", true),
+        (r#"{"order":{"metadata":{"amount":1}}}"#, r#"{"order":{"metadata":{"amount":2}}}"#, false),
+        (r#"{"lines":[{"amount":1},{"amount":2}]}"#, r#"{"lines":[{"amount":2},{"amount":1}]}"#, false),
     ] {
         let lab = open_for_one_task("lost-request");
 
@@ -140,4 +149,16 @@ fn under_any_path_only_a_clearly_different_payment_with_the_same_key_fails() {
         assert_eq!(failure.as_ref().is_some_and(|it| it.contains("instead of")), is_failure, "{second}: {failure:?}");
         assert_eq!(failure.is_some(), is_failure, "{second}: {failure:?}");
     }
+}
+
+#[test]
+fn a_changed_amount_is_found_in_a_body_that_is_too_large_for_the_trace() {
+    let lab = open_for_one_task("lost-request");
+    let [first, second] =
+        [49, 99].map(|amount| json!({ "payment": { "amount": amount }, "note": "x".repeat(5_000) }).to_string());
+
+    send(&lab, "/events", &[&first, &second]);
+
+    let failure = lab.engine.settle().failure(None);
+    assert_eq!(failure.as_deref(), Some("a retry of request 1 made the charge with another payment.amount"));
 }

@@ -395,3 +395,15 @@ fn a_key_that_is_resent_after_a_500_needs_a_chosen_contract() {
         assert_eq!(verdict(&lab), expected, "{has_default_contract}, {fault}, {sends}");
     }
 }
+
+#[test]
+fn only_the_whole_amount_can_be_confirmed() {
+    let lab = open(setup("none"));
+    let amount = post(&lab, "payment_intents", ORDER)["amount"].clone();
+
+    let part = post(&lab, CONFIRM, &format!("{CARD}&amount_to_confirm=1"));
+    assert_eq!((&part["error"]["param"], charges(&lab)), (&"amount_to_confirm".into(), 0));
+
+    let whole = post(&lab, CONFIRM, &format!("{CARD}&amount_to_confirm={amount}"));
+    assert_eq!(whole["amount_received"], amount);
+}

@@ -114,8 +114,7 @@ impl LabOptions {
     /// The real service behind the lab. `None` without `--upstream`.
     pub(in crate::cli::tools::lab) fn upstream(&self) -> Result<Option<Upstream>, String> {
         let Some(address) = self.upstream.clone() else { return Ok(None) };
-        let every_post = ["POST /*".to_owned()];
-        let write_patterns = parse_patterns(if self.patterns.is_empty() { &every_post } else { &self.patterns })?;
+        let write_patterns = parse_patterns(&self.write_patterns())?;
         let count = match &self.count {
             Some(request) => {
                 let count = Count::new(&text_or_file(request)?, self.pointer.as_deref().unwrap_or_default())?;
@@ -125,6 +124,18 @@ impl LabOptions {
         };
         // Faults strike only the writes. Other requests pass through.
         Ok(Some(Upstream { address, match_patterns: write_patterns, count, key: self.key.clone() }))
+    }
+
+    /// The patterns of `--match`, or their default. Many a PATCH only sets a value, and is safe to repeat. Only a count
+    /// can tell those from one that adds something.
+    fn write_patterns(&self) -> Vec<String> {
+        if !self.patterns.is_empty() {
+            self.patterns.clone()
+        } else if self.count.is_some() || self.count_command.is_some() || self.mcp.settings().count_tool.is_some() {
+            vec!["POST /*".to_owned(), "PATCH /*".to_owned()]
+        } else {
+            vec!["POST /*".to_owned()]
+        }
     }
 }
 

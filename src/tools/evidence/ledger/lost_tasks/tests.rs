@@ -11,7 +11,7 @@ use retryscope_core::trace::Verdict;
 use serde_json::json;
 
 use super::NEEDS_OPERATION_IDS;
-use crate::evidence::{Assessment, Counting, Expectation, Identity, Ledger, Outcome, Response};
+use crate::evidence::{Assessment, Counting, Doubt, Expectation, Identity, Ledger, Outcome, Response};
 
 const SUCCEEDED: bool = true;
 const FAILED: bool = false;
@@ -122,4 +122,44 @@ fn a_rejected_retry_is_in_doubt_if_all_orders_share_a_key() {
     }
     let assessment = ledger.assess();
     assert_eq!((assessment.verdict, assessment.doubts), (None, [NEEDS_OPERATION_IDS].into()));
+}
+
+/// A queue accepts the book, its retry and the lamp, and later writes two orders. The response to the book was lost.
+fn assess_queued_retry(retry: &Identity, job_ids: [u32; 3]) -> Assessment {
+    let mut ledger = ledger_expecting_two_orders();
+    let lamp = order("lamp").with_key(Some("other"));
+
+    for (call, (request, job_id)) in [&order("book"), retry, &lamp].into_iter().zip(job_ids).enumerate() {
+        ledger.add_call(request);
+        let delivery = ledger.start_delivery(call);
+        let body = json!({ "id": job_id }).to_string();
+        ledger.finish_delivery(delivery, Response::http(202, [], Some(body.as_bytes())), Some(0));
+        ledger.end_call(call, call > 0);
+    }
+    ledger.mark_tested(0);
+    ledger.record_count(2);
+    ledger.mark_settled();
+    ledger.assess()
+}
+
+#[test]
+fn a_retry_that_becomes_a_second_job_may_hide_a_loss() {
+    let with_new_token = order("book").with_credentials(&[("authorization", "Bearer new")]);
+
+    let second_job = assess_queued_retry(&with_new_token, [1, 2, 3]);
+    let replayed_job = assess_queued_retry(&with_new_token, [1, 1, 2]);
+
+    assert_eq!((second_job.verdict, second_job.doubts), (None, [Doubt::HiddenLoss].into()));
+    assert_eq!(replayed_job.verdict, Some(Verdict::ExactlyOnce));
+}
+
+#[test]
+fn no_other_change_in_a_retry_lets_its_second_job_pass() {
+    let to_backup = Identity::new("POST /backup/orders", &json!({ "item": "book" })).with_key(Some("k"));
+    let with_new_key = order("book").with_key(Some("new"));
+    let with_new_key_and_token = with_new_key.with_credentials(&[("authorization", "Bearer new")]);
+
+    for (index, retry) in [order("one book"), to_backup, with_new_key, with_new_key_and_token].iter().enumerate() {
+        assert_ne!(assess_queued_retry(retry, [1, 2, 3]).verdict, Some(Verdict::ExactlyOnce), "retry {index}");
+    }
 }

@@ -49,8 +49,6 @@ pub(super) struct AttemptEntry {
     pub is_known_retry: bool,
     /// This request's index among the run's calls, if the engine has accepted it as a write.
     pub call: Option<usize>,
-    /// The index of the call that this request retries with other values, until this request has its own.
-    pub changed_call: Option<usize>,
 }
 
 impl AttemptEntry {

@@ -68,12 +68,12 @@ pub(super) enum DefectDetail {
     },
 }
 
-/// An argument with its value in both attempts.
+/// An argument that has another value in a retry.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::lab::engine) struct ChangedArgument {
     pub name: String,
-    pub first: String,
-    pub retry: String,
+    /// Its values in the first attempt and in the retry. `None` if the body is too large for the trace.
+    pub values: Option<[String; 2]>,
 }
 
 /// A size in both attempts: in items for a list, and otherwise in bytes.
@@ -160,9 +160,12 @@ impl RetryDefect {
             DefectDetail::RepeatedField(name) if name == WHOLE_BODY => "repeated the content of its body".to_owned(),
             DefectDetail::RepeatedField(name) => format!("repeated a value of {} in its body", masked(name)),
             DefectDetail::RepeatedParameter(name) => format!("repeated a value of {} in its query", masked(name)),
-            DefectDetail::ChangedPayment { argument: ChangedArgument { name, first, retry }, .. } => {
-                format!("made the charge with {} {} instead of {}", masked(name), masked(retry), masked(first))
-            }
+            DefectDetail::ChangedPayment { argument: ChangedArgument { name, values }, .. } => match values {
+                Some([first, retry]) => {
+                    format!("made the charge with {} {} instead of {}", masked(name), masked(retry), masked(first))
+                }
+                None => format!("made the charge with another {}", masked(name)),
+            },
         };
         format!("a retry of {} {what}", self.first_attempt)
     }

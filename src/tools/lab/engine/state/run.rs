@@ -49,6 +49,8 @@ pub(in crate::lab::engine) struct RunState {
     // For judging whether the fault tested anything.
     /// What the same client did without a fault, if that is known.
     pub earlier_baseline: Option<Baseline>,
+    /// Whether the lab has started the client's command, and so could also run it without a fault.
+    pub has_started_client: bool,
     /// Whether this run should have a write, because the client's command sent one in an earlier run.
     pub expects_earlier_writes_again: bool,
     /// The kinds of request, such as `POST /login`, that were taken for writes although `--match` did not name them.

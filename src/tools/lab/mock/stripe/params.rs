@@ -101,7 +101,11 @@ impl Params {
     }
 
     fn validate_payment(&self) -> Result<(), StripeError> {
-        self.payment_amount()?;
+        let amount = self.payment_amount()?;
+        // The mock always charges the whole amount.
+        if self.amount_up_to("amount_to_confirm", Args::AMOUNT_MAX)?.is_some_and(|confirmed| confirmed != amount) {
+            return Err(StripeError::invalid("amount_to_confirm", &format!("the whole amount of {amount}")));
+        }
         self.required("currency")?;
         self.refuse_if_present(&UNSUPPORTED)
     }

@@ -14,11 +14,12 @@ use std::collections::BTreeMap;
 use retryscope_core::model::contract::Keys;
 use retryscope_core::model::fault::ServiceOutcome;
 use retryscope_core::sim::live::LiveSimulator;
+use retryscope_core::trace::Verdict;
 
 use super::{Problem, fault_of};
 use crate::evidence::OperationIdComparison::{Different, Same};
 use crate::lab::config::options::Options;
-use crate::lab::engine::{Judgement, RepeatedEffect, is_mock};
+use crate::lab::engine::{DefectKind, Judgement, RepeatedEffect, is_mock};
 
 impl Problem {
     pub(super) fn of_duplicate(judgement: &Judgement, simulator: &LiveSimulator, options: &Options) -> Self {
@@ -42,6 +43,34 @@ impl Problem {
         let is_key_misplaced = judgement.key_places.misplacement_warning(judgement.protocol).is_some();
         let could_key_help = !matches!(problem, Self::KeylessApi | Self::CopiedToKeylessApi | Self::UnexplainedEffects);
         if is_key_misplaced && could_key_help { Self::MisplacedKey } else { problem }
+    }
+
+    /// If this problem is a defective retry, the reason for a duplicate that would remain after its repair.
+    ///
+    /// For example, a retry without a key has an empty body, and takes effect too. So would a complete retry.
+    pub(in crate::lab::report) fn duplicate_beside_defect(
+        self,
+        judgement: &Judgement,
+        simulator: &LiveSimulator,
+        options: &Options,
+    ) -> Option<Self> {
+        let Self::DefectiveRetry(defect) = self else { return None };
+        let pair = judgement.repeated_effect.as_ref();
+        if pair.is_none() && judgement.assessment.verdict != Some(Verdict::Duplicate) {
+            return None;
+        }
+
+        let problem = Self::of_duplicate(judgement, simulator, options);
+        let has_lost_key = pair.is_some_and(|pair| pair.first.key.is_some() && pair.second.key.is_none());
+        let may_defect_be_cause = match problem {
+            Self::NoKey => has_lost_key,
+            Self::CallerChanged => defect == DefectKind::MissingHeader,
+            // A service may keep separate keys for each path.
+            Self::KeyIgnored => defect == DefectKind::RepeatedPathPart,
+            Self::UnexplainedEffects => true,
+            _ => false,
+        };
+        (!may_defect_be_cause).then_some(problem)
     }
 
     /// Explains a duplicate by the two requests that took effect.

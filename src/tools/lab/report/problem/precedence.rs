@@ -222,6 +222,7 @@ const fn has_fault_missed_write(judgement: &Judgement) -> bool {
         Some(
             TestShortfall::FaultMissedWrite { .. }
                 | TestShortfall::FaultMissedRoute
+                | TestShortfall::OnlyPatchesSent
                 | TestShortfall::FaultHitUnauthorizedWrite { .. }
                 | TestShortfall::WriteNotIdentified
         )

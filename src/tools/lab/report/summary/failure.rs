@@ -85,7 +85,9 @@ impl RunSummary {
             return self.untested_write_failure();
         }
         // `--at-most-once` excuses a missing effect, unless the scenario file expects a particular outcome.
-        let is_missing_effect_excused = scenario_expect.is_none() && self.passes_at_most_once == Some(true);
+        let has_passed_until_shortfall = matches!(self.shortfall, Some(TestShortfall::KeylessWriteUntested { .. }));
+        let is_missing_effect_excused =
+            scenario_expect.is_none() && (self.passes_at_most_once == Some(true) || has_passed_until_shortfall);
         if is_missing_effect_excused { None } else { self.result.failure(scenario_expect) }
     }
 

@@ -13,7 +13,6 @@
 //! The user sees the note only if step 2 is skipped, as it is when the extra run would write to a real service.
 
 use retryscope_core::model::Text;
-use retryscope_core::model::text::capital;
 use retryscope_core::trace::{Report, Verdict};
 
 use super::{ProvisionalPass, RunSummary};
@@ -29,7 +28,7 @@ const PROVISIONAL_PASS_NOTE: &str = "The client did not report completed, and it
 impl Engine {
     /// Prepares the current run from a fault-free run. Call this before the first request.
     ///
-    /// The fault is aimed at the first request that had an effect in `fault_free`. If `fault_free` passed, the
+    /// The fault is aimed at each kind of request that had an effect in `fault_free`. If `fault_free` passed, the
     /// current run must also have the same number of effects, unless the user has stated a number with `--expect`.
     pub fn compare_with(&self, fault_free: &RunSummary) {
         // If the client is a test suite, it resets the lab between tests. `fault_free` then covers only the last test,
@@ -93,14 +92,8 @@ impl RunSummary {
             return;
         }
 
-        // The client does not work at all, so the fault has tested nothing. Setting `shortfall` makes this run fail.
-        let shortfall = TestShortfall::FailsWithoutFault;
-        self.result.notes.push(Text::new(&format!("{}.", capital(&shortfall.reason()))));
-        self.shortfall = Some(shortfall);
-        if let Some(passes) = &mut self.passes_at_most_once {
-            *passes = false;
-        }
-        // Prefer the advice of the fault-free run, since that is the run which the user must fix first.
-        self.advice = Some(fault_free.advice.clone().unwrap_or(fallback_advice));
+        // The client does not work at all, so the fault has tested nothing. Prefer the advice of the fault-free run,
+        // since that is the run which the user must fix first.
+        self.fail_as_untested(TestShortfall::FailsWithoutFault, fault_free.advice.clone().unwrap_or(fallback_advice));
     }
 }

@@ -1,7 +1,8 @@
 //! One generated combination of service, client, fault and lab options.
 
-use retryscope::model::draw::{self, Stream};
 use retryscope::sim::live::FaultSchedule;
+
+use crate::lab::seeded::Random;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Defect {
@@ -183,19 +184,6 @@ pub(super) struct Case {
     pub is_overtaken: bool,
 }
 
-struct Random {
-    seed: u64,
-    draws: u64,
-}
-
-impl Random {
-    fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
-        self.draws += 1;
-        let index = draw::bits(self.seed, Stream::CallFault, self.draws) % choices.len() as u64;
-        choices[usize::try_from(index).expect("an index")]
-    }
-}
-
 const DEFECTS: [Defect; 7] = [
     Defect::IgnoresKeys,
     Defect::NoLock,
@@ -221,7 +209,7 @@ const FAULTS: [&str; 11] = [
 
 impl Case {
     pub(super) fn generate(seed: u64) -> Self {
-        let mut random = Random { seed, draws: 0 };
+        let mut random = Random::new(seed);
         let count = random.pick(&[None, Some("GET /count"), Some("GET /count")]);
         let visible = random.pick(&DEFECTS);
         let hidden = if count.is_some() { random.pick(&[Defect::DropsWrite, Defect::WritesOnReplay]) } else { visible };
@@ -323,7 +311,7 @@ impl Case {
             [&[], &[BeforeTask], &[AfterTask], &[BeforeTask, AfterTask], &[AfterFailure], &[AfterFailure, AfterTask]];
 
         let case = Self::generate(seed);
-        let mut random = Random { seed: !seed, draws: 0 };
+        let mut random = Random::new(!seed);
         let sides = Sides {
             logs_in: random.pick(&[true, false]),
             refresh: random.pick(&[Refresh::Never, Refresh::Never, Refresh::After401, Refresh::AfterAnyFailure]),
