@@ -243,6 +243,21 @@ fn without_a_fault_free_run_a_patch_leaves_the_fault_to_the_post() {
 }
 
 #[test]
+fn a_client_that_stops_at_its_login_is_told_to_list_none() {
+    let steps = [CREDIT, LOGIN.or(AfterFailure::Stop), ORDER];
+
+    deliveries(&WITHOUT_NONE, &steps).0.assert_untested_until_none_is_listed();
+    assert!(deliveries(&["--fault", "lost-request"], &steps).0.advises_none());
+}
+
+#[test]
+fn a_fault_on_a_login_does_not_make_the_next_task_a_defective_retry() {
+    let (run, _) = deliveries(&WITHOUT_NONE, &[LOGIN, PAYMENT.or(AfterFailure::GoOn), PAYMENT.keyless()]);
+
+    run.assert_untested_until_none_is_listed();
+}
+
+#[test]
 fn a_client_that_only_patches_is_told_to_list_none() {
     deliveries(&WITHOUT_NONE, &[CREDIT]).0.assert_untested_until_none_is_listed();
     deliveries(&WITH_NONE, &[CREDIT]).0.assert_passes();

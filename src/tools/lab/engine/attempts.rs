@@ -140,6 +140,7 @@ impl RecentAttempts {
         self.last_id += 1;
         self.suspicions.add(DefectSuspicion {
             failed_request_id: first_attempt.id,
+            failed_call: first_attempt.call,
             retry_request_id: self.last_id,
             retry_call: None,
             defect,

@@ -25,6 +25,7 @@ use retryscope_core::sim::live::LiveSimulator;
 use retryscope_core::trace::Verdict;
 
 use super::AttemptEnding;
+use crate::lab::engine::call_index;
 use crate::lab::engine::retry::{DefectKind, RetryCertainty, RetryDefect};
 
 const SUSPICIONS_MAX: usize = 256;
@@ -33,6 +34,8 @@ const SUSPICIONS_MAX: usize = 256;
 /// if the lab then accepts it as a write.
 pub(super) struct DefectSuspicion {
     pub failed_request_id: u64,
+    /// The call index of the failed request, if it has one.
+    pub failed_call: Option<usize>,
     pub retry_request_id: u64,
     /// The call index of the suspected retry, if it has one.
     pub retry_call: Option<usize>,
@@ -146,8 +149,8 @@ impl DefectSuspicion {
         }
     }
 
-    /// Guesses, from the run as a whole, whether the failed request had no effect. That request's call index is not
-    /// stored here, so its effects cannot be looked up.
+    /// Guesses, from the run as a whole, whether the failed request had no effect. Its own call does not settle that,
+    /// because a count may have credited its effect to another call.
     fn run_suggests_lost_write(&self, effects: RunEffects<'_>) -> bool {
         // The lab injected no fault, so the failure came from the service itself. Assume that the service stored
         // nothing.
@@ -155,13 +158,15 @@ impl DefectSuspicion {
             return true;
         }
 
-        // A call got an injected fault, and had no effect. Assume that this call was the failed request.
+        // A call got an injected fault, and had no effect. Assume that this call was the failed request, unless the
+        // fault hit several calls, such as a login and an order, and the failed one took effect.
         let calls_with_effect: HashSet<u32> = effects.simulator.charges().iter().map(|entry| entry.call).collect();
-        if effects.simulator.faulted_calls().any(|call| !calls_with_effect.contains(&call)) {
+        let has_taken_effect = calls_with_effect.iter().any(|call| Some(call_index(*call)) == self.failed_call);
+        if !has_taken_effect && effects.simulator.faulted_calls().any(|call| !calls_with_effect.contains(&call)) {
             return true;
         }
 
-        // Every call with a fault took effect. The service itself may still have rejected the order, and an abandoned
+        // The fault lost nothing. The service itself may still have rejected the order, and an abandoned
         // task suggests that it did. This is weak evidence, so the retry must be at least `Likely`.
         effects.has_abandoned_task && self.certainty >= RetryCertainty::Likely
     }

@@ -43,6 +43,16 @@ impl AdviceContext<'_> {
         if is_needed { INCLUDE_NONE } else { "" }
     }
 
+    /// For a client that gave up. A request that never reached the service may just as well have been a login.
+    pub(super) fn lost_side_request_hint(&self) -> &'static str {
+        let can_count_tell = self.is_counted && !self.options.has_match_option && !self.has_custom_fault_schedule;
+        if can_count_tell && !self.fault_free_run_hint().is_empty() {
+            "If the failed request is a login or a query, use --faults and include none, so that the fault skips it."
+        } else {
+            ""
+        }
+    }
+
     /// With `--match`, the write may become request 1, which a fault for a later request would miss.
     const fn renumbering_hint(&self) -> &'static str {
         if self.has_custom_fault_schedule {
