@@ -10,6 +10,7 @@ mod key_place;
 mod load;
 mod mcp;
 mod overwrites;
+mod progress;
 mod proxy;
 mod retry_body;
 mod scripted;

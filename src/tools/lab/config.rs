@@ -6,4 +6,5 @@ pub(super) mod mcp;
 pub mod options;
 pub mod scale;
 pub(super) mod setup;
+pub mod time_limits;
 pub mod upstream;

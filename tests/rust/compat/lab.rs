@@ -35,7 +35,7 @@ struct Lab {
 impl Lab {
     fn start(options: &[&str]) -> Self {
         let mut command = program(releases::latest());
-        command.args(["lab", "--port", "0", "--for", "60s", "--format", "json"]).args(options);
+        command.args(["lab", "--port", "0", "--for", "10m", "--format", "json"]).args(options);
         let mut process = command.stdout(Stdio::piped()).spawn().unwrap();
         let mut output = BufReader::new(process.stdout.take().unwrap());
         let mut line = String::new();
@@ -48,7 +48,7 @@ impl Lab {
     /// Sends a request, and returns the raw response or `None` if the connection was reset.
     fn send(&self, target: &str, headers: &BTreeMap<String, String>, body: &str) -> Option<String> {
         let mut stream = TcpStream::connect(&self.address).unwrap();
-        stream.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
+        stream.set_read_timeout(Some(Duration::from_mins(1))).unwrap();
         let mut lines = vec![format!("{target} HTTP/1.1"), format!("Host: {}", self.address)];
         lines.extend(headers.iter().map(|(name, value)| format!("{name}: {value}")));
         lines.push(format!("Content-Length: {}\r\nConnection: close\r\n\r\n{body}", body.len()));

@@ -1,19 +1,17 @@
 //! `--any-path`: the mock as a stand-in for any vendor's API.
 
-use std::net::Ipv4Addr;
-
 use retryscope::trace::Verdict;
 use retryscope_tools::lab::Lab;
 use retryscope_tools::lab::engine::{LossMode, Setup};
 use retryscope_tools::lab::options::Options;
 
-use crate::lab::sockets::{charges, exchange, request, setup};
+use crate::lab::sockets::{charges, exchange, open_with, request, setup};
 
 pub(crate) fn open(fault: &str, change: impl FnOnce(&mut Options)) -> Lab {
     let mut options = Options { any_path: Some(String::new()), ..Options::default() };
     change(&mut options);
     let setup = Setup { lost: LossMode::Reset, ..setup(fault) };
-    Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup, None, options).expect("a free port")
+    open_with(setup, None, options)
 }
 
 #[test]

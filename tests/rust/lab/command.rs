@@ -5,10 +5,8 @@
 #[cfg(unix)]
 mod unix;
 
-use std::fs::{self, File};
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
-use std::path::Path;
 use std::process::{self, Output, Stdio};
 use std::time::Duration;
 use std::{env, thread};
@@ -18,14 +16,14 @@ use retryscope_tools::lab::session::{Session, SessionOptions, child};
 use serde_json::{Value, json};
 
 use crate::lab::mcp::client::Client;
+use crate::lab::progress::{Progress, current_run};
 use crate::lab::sockets::{PATIENCE, connect, open, request, setup, until};
 use crate::support;
 
 /// The environment variable that selects the client's behaviour.
 const BEHAVIOUR: &str = "RETRYSCOPE_TEST_BEHAVIOUR";
 
-/// The environment variables that name a file with the lab's progress, and the run in which a reset must come.
-const PROGRESS_FILE: &str = "RETRYSCOPE_TEST_PROGRESS_FILE";
+/// The environment variable that names the run in which a reset must come.
 const RESET_RUN: &str = "RETRYSCOPE_TEST_RESET_RUN";
 
 /// How many requests a hasty client makes.
@@ -93,10 +91,7 @@ fn client() {
 /// A reset that must come is awaited. Nothing announces a silent loss, so other runs give up, and pass whenever they
 /// do.
 fn wait_for_reset() -> Duration {
-    let progress = fs::read_to_string(env::var(PROGRESS_FILE).expect("a path")).expect("the lab's progress");
-    // Such as `2 of 19: lost-ack`.
-    let run = progress.lines().rev().find_map(|line| line.split_once(" of ")?.1.split_once(": "));
-    let (_, name) = run.expect("the lab names each run before it starts the client");
+    let name = current_run().expect("the lab names each run before it starts the client");
     if name == env::var(RESET_RUN).expect("a name") { PATIENCE } else { Duration::from_secs(2) }
 }
 
@@ -184,10 +179,9 @@ fn the_table_has_one_row_per_fault() {
 #[test]
 #[ignore = "slow: its client waits for timeouts in two tables of all faults"]
 fn all_faults_include_resets_unless_lost_is_given() {
-    let progress = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("lab-progress-{}", process::id()));
     let runs = |options: &[&str], reset_run: &str| {
         let mut lab = support::program();
-        lab.env(RESET_RUN, reset_run).env(PROGRESS_FILE, &progress).stderr(File::create(&progress).expect("a file"));
+        let _progress = Progress::of(lab.env(RESET_RUN, reset_run));
         lab.args(["lab", "--port", "0", "--time-scale", "0.0001", "--faults", "all", "--format", "json"]).args(options);
         lab.arg("--").arg(env::current_exe().expect("this program")).args([
             "--ignored",
@@ -205,7 +199,6 @@ fn all_faults_include_resets_unless_lost_is_given() {
         [("lost-ack".to_owned(), Some(1)), ("lost-ack (reset)".to_owned(), Some(2))]
     );
     assert_eq!(runs(&["--lost", "reset"], "lost-ack"), [("lost-ack".to_owned(), Some(2))]);
-    _ = fs::remove_file(progress);
 }
 
 /// An MCP client that gives up once a response has begun, and resends otherwise.

@@ -3,7 +3,7 @@
 //! `proxy/differential.rs` compares the verdicts of generated clients over both schemes.
 
 use std::io::{ErrorKind, Read as _, Write as _};
-use std::net::{Ipv4Addr, Shutdown};
+use std::net::Shutdown;
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 use std::{env, fs, thread};
@@ -22,7 +22,7 @@ use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use crate::lab::broken_response::assert_half;
 use crate::lab::proxy::server::{Server, respond, serve};
 use crate::lab::service::ACME;
-use crate::lab::sockets::{TlsStream, charges, connect, exchange, open, request, setup, start_tls, until};
+use crate::lab::sockets::{TlsStream, charges, connect, exchange, open, open_with, request, setup, start_tls, until};
 use crate::support;
 
 const VARIABLES: [&str; 4] = ["SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "NODE_EXTRA_CA_CERTS"];
@@ -40,7 +40,7 @@ fn open_https(setup: Setup, server: Option<&Server>) -> Lab {
         count: None,
         key: None,
     });
-    Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup, upstream, options).expect("a free port")
+    open_with(setup, upstream, options)
 }
 
 fn root(lab: &Lab) -> PathBuf {

@@ -1,10 +1,7 @@
 //! Where the key was found, and whether it counts there.
 
-use std::net::Ipv4Addr;
-
 use retryscope::model::Contract;
 use retryscope::trace::Verdict;
-use retryscope_tools::lab::Lab;
 use retryscope_tools::lab::engine::{LossMode, Setup};
 use retryscope_tools::lab::options::Options;
 use retryscope_tools::lab::summary::RunSummary;
@@ -12,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::lab::any_path;
 use crate::lab::service::ACME;
-use crate::lab::sockets::{exchange, open, request, setup};
+use crate::lab::sockets::{exchange, open, open_with, request, setup};
 
 const HEADER: [&str; 3] = ["/letters", "idempotency-key: k\r\n", r#"{"to":"A"}"#];
 const FIELD: [&str; 3] = ["/letters", "", r#"{"to":"A","idempotency_key":"k"}"#];
@@ -32,7 +29,7 @@ fn setup_as(contract: &str, fault: &str) -> Setup {
 /// Sends a request twice to the mock of `--any-path`, which loses the first response.
 fn resend(contract: &str, key: Option<&str>, [path, headers, body]: [&str; 3]) -> RunSummary {
     let options = Options { any_path: Some(String::new()), key: key.map(str::to_owned), ..Options::default() };
-    let lab = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup_as(contract, "lost-ack"), None, options).unwrap();
+    let lab = open_with(setup_as(contract, "lost-ack"), None, options);
     for _ in 0..2 {
         _ = exchange(&lab, &request("POST", path, headers, body));
     }
@@ -117,7 +114,7 @@ fn a_key_in_any_other_string_prevents_no_duplicate() {
 #[test]
 fn a_key_that_changes_in_the_variables_of_graphql_fails() {
     let options = Options { any_path: Some(String::new()), ..Options::default() };
-    let lab = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup_as("keyed", "lost-ack"), None, options).unwrap();
+    let lab = open_with(setup_as("keyed", "lost-ack"), None, options);
 
     for key in ["k1", "k2"] {
         _ = exchange(&lab, &request("POST", "/graphql", "", &mutation(key)));
@@ -133,7 +130,7 @@ fn the_key_option_had_no_effect_only_if_no_request_has_that_place() {
 
     // The mock payment API takes the key out of the body before it names the task.
     let options = Options { key: Some("idempotency_key".to_owned()), ..Options::default() };
-    let lab = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup_as("square", "none"), None, options).unwrap();
+    let lab = open_with(setup_as("square", "none"), None, options);
     let body = r#"{"customer":"acme","amountCents":1,"idempotency_key":"k"}"#;
     assert_eq!(exchange(&lab, &request("POST", "/charges", "", body)).unwrap().status, 201);
     assert!(!lab.engine.settle().json().contains("had no effect"));

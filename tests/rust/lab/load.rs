@@ -18,6 +18,7 @@ use retryscope_tools::lab::engine::{CallHooks, Engine, LossMode, Setup};
 use retryscope_tools::lab::options::Options;
 use retryscope_tools::lab::scale::scaled;
 
+use crate::lab::sockets::open_with;
 use crate::support::effort;
 
 /// A timeout that only a failing test reaches.
@@ -31,7 +32,7 @@ fn setup(fault: &str, contract: Contract) -> Setup {
 }
 
 fn open(setup: Setup) -> Lab {
-    Lab::open(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, None, Options::default()).expect("a free port")
+    open_with(setup, None, Options::default())
 }
 
 fn connect(address: SocketAddr) -> TcpStream {

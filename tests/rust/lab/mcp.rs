@@ -12,7 +12,7 @@ use retryscope_tools::lab::engine::{LossMode, Setup};
 use retryscope_tools::lab::mcp::{Annotations, Errors, HANDSHAKE_VERSIONS};
 use serde_json::{Value, json};
 
-use crate::lab::sockets::{charged_each, charges, open, setup, until};
+use crate::lab::sockets::{charged_each, charges, open, open_with, setup, until};
 
 mod buyer;
 pub(crate) mod client;
@@ -259,7 +259,7 @@ fn a_cancelled_call_without_a_stream_still_gets_json_or_events() {
     {
         let mut options = retryscope_tools::lab::options::Options::default();
         options.mcp.http_errors = true;
-        let lab = Lab::open((std::net::Ipv4Addr::LOCALHOST, 0).into(), setup("lost-ack"), None, options).unwrap();
+        let lab = open_with(setup("lost-ack"), None, options);
         let client = Client::begin(lab.address);
         let params = json!({ "name": "create_charge", "arguments": acme() });
         let call = json!({ "jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params });

@@ -53,13 +53,15 @@ use serde_json::{Value, json};
 
 use self::server::{Request, respond, serve};
 use self::shop::Shop;
-use crate::lab::sockets::{self, Answer, PATIENCE, charges, connect, exchange, in_parallel, request, until};
+use crate::lab::sockets::{self, Answer, PATIENCE, charges, connect, exchange, in_parallel, open_with, request, until};
 
 const ORDER: &str = r#"{"customer":"acme","amountCents":4900}"#;
 
 /// Stretches delays so that the run ends first, however slow the machine is.
 fn setup(fault: &str) -> Setup {
-    Setup { lost: LossMode::Reset, ..Setup::new(scaled(sockets::setup(fault).scenario, 30.0)) }
+    // A copy follows after only 1 s. The other delays must stay within the scenario's horizon.
+    let factor = if fault == "redelivery" { 600.0 } else { 30.0 };
+    Setup { lost: LossMode::Reset, ..Setup::new(scaled(sockets::setup(fault).scenario, factor)) }
 }
 
 fn in_front_of(shop: SocketAddr, pattern: &str, count: Option<Count>, setup: Setup) -> Lab {
@@ -70,8 +72,7 @@ fn keyed_by(key: Option<&str>, shop: SocketAddr, pattern: &str, count: Option<Co
     let address = format!("http://{shop}/api").parse().expect("an address");
     let match_patterns: Vec<Pattern> = vec![pattern.parse().expect("a pattern")];
     let upstream = Upstream { address, match_patterns, count, key: key.map(str::to_owned) };
-    Lab::open(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, Some(upstream), Options::default())
-        .expect("a free port")
+    open_with(setup, Some(upstream), Options::default())
 }
 
 fn order(lab: &Lab, key: Option<&str>) -> std::io::Result<Answer> {
@@ -90,9 +91,12 @@ fn open_proxy(url: &str, count: Option<Count>, setup: Setup, options: Options) -
 }
 
 fn open_matching_proxy(pattern: &str, url: &str, count: Option<Count>, setup: Setup, options: Options) -> Lab {
+    open_with(setup, Some(upstream(pattern, url, count)), options)
+}
+
+fn upstream(pattern: &str, url: &str, count: Option<Count>) -> Upstream {
     let match_patterns = vec![pattern.parse().expect("a pattern")];
-    let upstream = Upstream { address: address(url).expect("a URL"), match_patterns, count, key: None };
-    Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup, Some(upstream), options).expect("a free port")
+    Upstream { address: address(url).expect("a URL"), match_patterns, count, key: None }
 }
 
 /// Ends the run, and checks that its record gives the same verdict.

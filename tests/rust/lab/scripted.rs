@@ -18,6 +18,7 @@ use std::{env, fs, thread};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::lab::progress::{Progress, current_run};
 use crate::lab::sockets::{PATIENCE, request};
 use crate::support;
 
@@ -25,6 +26,7 @@ const POLICY: &str = "RETRYSCOPE_TEST_POLICY";
 const ATTEMPTS: usize = 3;
 /// Stands for a broken connection in a list of statuses.
 const RESET: u16 = 0;
+const WITHHOLDING_FAULTS: [&str; 5] = ["lost-ack", "lost-request", "service-crash", "late-commit", "heavy-tail"];
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "independent traits of a client")]
@@ -43,7 +45,7 @@ struct Policy {
     parses_errors: bool,
     /// Its last line if no attempt succeeds. Without one, it exits with status 1.
     last_line: Option<String>,
-    /// How long it waits for a response, if it ever gives up.
+    /// How long it waits for the response to its first attempt, if the fault may withhold that response.
     timeout: Option<Duration>,
     /// Whether it looks for its charge after a failure, until it finds it.
     looks_up: bool,
@@ -59,7 +61,7 @@ impl Policy {
         Self { last_line: Some("unknown".to_owned()), ..Self::default() }
     }
 
-    /// The same, with a timeout that a delay of full length exceeds, and that a loaded machine does not.
+    /// The same, with a timeout that a delay of full length exceeds.
     fn with_timeout(self) -> Self {
         Self { timeout: Some(Duration::from_secs(5)), ..self }
     }
@@ -78,22 +80,20 @@ impl Policy {
         has_succeeded && !self.never_completes
     }
 
-    fn post(&self, path: &str, headers: &str, body: &str) -> (u16, String) {
-        send(&request("POST", path, headers, body), self.timeout.unwrap_or(PATIENCE))
+    fn timeout_of_attempt(&self, attempt: usize) -> Duration {
+        let Some(timeout) = self.timeout else { return PATIENCE };
+        let may_be_withheld = current_run().is_none_or(|fault| WITHHOLDING_FAULTS.contains(&fault.as_str()));
+        if attempt == 0 && may_be_withheld { timeout } else { PATIENCE }
     }
 
     fn send_side_requests(&self, body: &str) {
         for path in &self.side_paths {
-            self.post(path, "", body);
+            send(&request("POST", path, "", body), PATIENCE);
         }
     }
 
-    fn log_in(&self) -> bool {
-        self.post("/sessions", "", r#"{"user":"ann"}"#).1.contains("token")
-    }
-
     fn write(&self) -> bool {
-        if self.logs_in && !self.log_in() {
+        if self.logs_in && !log_in() {
             return false;
         }
         let run = env::var("RETRYSCOPE_RUN").expect("the run's ID");
@@ -102,8 +102,9 @@ impl Policy {
         for attempt in 0..ATTEMPTS {
             let events = format!(r#"{{"batch":[{{"messageId":"1b9d6bcd-bbfd-4b2d"}}],"sentAt":{attempt}}}"#);
             let body = if self.stamps_events { &events } else { crate::lab::service::ACME };
-            let (status, response) = self.post("/charges", &format!("{key}{token}"), body);
-            if status == 401 && self.log_in() {
+            let charge = request("POST", "/charges", &format!("{key}{token}"), body);
+            let (status, response) = send(&charge, self.timeout_of_attempt(attempt));
+            if status == 401 && log_in() {
                 token = "authorization: Bearer fresh\r\n";
                 continue;
             }
@@ -126,6 +127,10 @@ fn client() {
         writeln!(std::io::stdout(), "\n{line}").expect("the lab reads it");
     }
     std::process::exit(i32::from(!has_succeeded));
+}
+
+fn log_in() -> bool {
+    send(&request("POST", "/sessions", "", r#"{"user":"ann"}"#), PATIENCE).1.contains("token")
 }
 
 fn find_charge() -> bool {
@@ -171,11 +176,12 @@ impl Run {
         }
         lab.arg("--");
         lab.args(client).env(POLICY, serde_json::to_string(policy).expect("JSON"));
+        let progress = Progress::of(&mut lab);
         let output = lab.stdin(Stdio::null()).output().expect("the lab runs");
         Self {
             status: output.status.code().expect("no signal"),
             text: String::from_utf8_lossy(&output.stdout).split_whitespace().collect::<Vec<_>>().join(" "),
-            stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
+            stderr: progress.text(),
         }
     }
 

@@ -8,7 +8,7 @@ use retryscope::cli::input::record_from;
 use retryscope::model::by_name::Preset;
 use retryscope::model::contract::{InProgress, Keys};
 use retryscope::model::fault::{Call, MessageDelivery};
-use retryscope::model::{Contract, SimDuration};
+use retryscope::model::{Contract, SimDuration, Time};
 use retryscope::trace::{self, Belief, EventKind, OutcomeKind, Payload, Snapshot, Verdict, record};
 use retryscope_core::report::story;
 use retryscope_tools::import::Importer;
@@ -271,12 +271,14 @@ fn a_late_request_commits_after_its_client_disconnects() {
     late.scenario.fault.plan.calls[0].request =
         retryscope::model::fault::RequestDelivery::Once(MessageDelivery::Delayed(SimDuration::ms(200)));
     let lab = open(late);
+    lab.engine.set_time(Time::ZERO);
     let mut stream = connect(&lab);
     stream.write_all(&request("POST", "/charges", "", ACME)).unwrap();
     until(&lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 1);
     drop(stream);
     assert_eq!(pay(&lab, None, ACME).body["id"], "ch_1");
-    until(&lab, |lab| charges(lab) == 2);
+    lab.engine.set_time(Time::from_ms(200));
+    assert_eq!(charges(&lab), 2);
 }
 
 #[test]
@@ -291,6 +293,7 @@ fn service_faults_map_to_http_statuses() {
         ("outage", 503, 0),
     ] {
         let lab = open(setup(fault));
+        lab.engine.set_time(Time::ZERO);
         let response = pay(&lab, None, ACME);
         assert_eq!((response.status, charges(&lab)), (status, made), "{fault}");
         assert_eq!(response.head.contains("retry-after: 20"), fault == "rate-limited", "{fault}");

@@ -1,7 +1,7 @@
 //! Starts labs and sends them raw HTTP requests.
 
 use std::io::{Read, Write};
-use std::net::{Ipv4Addr, SocketAddr, TcpStream};
+use std::net::{Ipv4Addr, TcpStream};
 use std::path::Path;
 use std::sync::Arc;
 use std::thread;
@@ -12,6 +12,8 @@ use retryscope::model::{Scenario, SimDuration, Strategy};
 use retryscope_tools::lab::Lab;
 use retryscope_tools::lab::engine::Setup;
 use retryscope_tools::lab::options::Options;
+use retryscope_tools::lab::time_limits::TimeLimits;
+use retryscope_tools::lab::upstream::Upstream;
 use serde_json::Value;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
@@ -19,6 +21,8 @@ use tokio_rustls::rustls::{ClientConfig, ClientConnection, RootCertStore, Stream
 
 /// A timeout that only a failing test reaches.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+pub(crate) const DISTANT_LIMITS: TimeLimits =
+    TimeLimits { half_close: PATIENCE, slow_count: PATIENCE, in_flight: PATIENCE, exit: PATIENCE };
 
 pub(crate) fn setup(fault: &str) -> Setup {
     let scenario =
@@ -27,7 +31,17 @@ pub(crate) fn setup(fault: &str) -> Setup {
 }
 
 pub(crate) fn open(setup: Setup) -> Lab {
-    Lab::open(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), setup, None, Options::default()).expect("a free port")
+    open_with(setup, None, Options::default())
+}
+
+/// Opens a lab with time limits that no passing test reaches.
+pub(crate) fn open_with(setup: Setup, upstream: Option<Upstream>, options: Options) -> Lab {
+    open_with_limits(setup, upstream, Options { time_limits: DISTANT_LIMITS, ..options })
+}
+
+/// For a test of one of the limits in `options`.
+pub(crate) fn open_with_limits(setup: Setup, upstream: Option<Upstream>, options: Options) -> Lab {
+    Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup, upstream, options).expect("a free port")
 }
 
 pub(crate) fn charges(lab: &Lab) -> usize {

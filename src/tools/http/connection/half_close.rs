@@ -18,15 +18,19 @@ use std::time::{Duration, Instant};
 
 use super::{Connection, Socket};
 
-/// A half-close follows its request at once. A later end of file means that the client has timed out.
-const HALF_CLOSE_WINDOW: Duration = Duration::from_millis(100);
 /// How long a half-closed client may wait. The server cannot detect that such a client has given up.
 const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(120);
 const RESET_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 impl Connection {
     /// Runs `http`, which is hyper's side of the connection. If the client disconnects first, returns `None`.
-    pub(crate) async fn run_until_disconnect<F: Future + Unpin>(&self, mut http: F) -> Option<F::Output> {
+    ///
+    /// An end of file can only be a half-close if it follows its request within `half_close_window`.
+    pub(crate) async fn run_until_disconnect<F: Future + Unpin>(
+        &self,
+        mut http: F,
+        half_close_window: Duration,
+    ) -> Option<F::Output> {
         // Serve until the end of file.
         tokio::select! {
             biased;
@@ -34,7 +38,7 @@ impl Connection {
             () = poll_fn(|context| self.poll_end_of_file(context)) => {}
         }
 
-        let client_may_be_waiting = self.probe_for_half_close();
+        let client_may_be_waiting = self.probe_for_half_close(half_close_window);
         // A request that arrived just before the end of file must still reach its handler.
         if let Poll::Ready(output) = poll_until_idle(&mut http) {
             return Some(output);
@@ -53,9 +57,9 @@ impl Connection {
 
     /// After an end of file, sends the response's first byte, to which a closed socket answers with a reset. Returns
     /// false if the client already counts as gone: the end of file came late, or the byte cannot be sent now.
-    fn probe_for_half_close(&self) -> bool {
+    fn probe_for_half_close(&self, window: Duration) -> bool {
         let Socket { stream, sent_ahead, pending_since, is_flushed, .. } = &mut *self.0.lock();
-        let closely_follows_request = pending_since.is_some_and(|since| since.elapsed() < HALF_CLOSE_WINDOW);
+        let closely_follows_request = pending_since.is_some_and(|since| since.elapsed() < window);
         // Until hyper has flushed, the byte could land inside an earlier response.
         if !closely_follows_request || !*is_flushed {
             return false;

@@ -4,6 +4,7 @@ use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use super::time_limits::TimeLimits;
 use super::upstream::Pattern;
 
 #[derive(Clone, Debug, Default)]
@@ -49,6 +50,7 @@ pub struct Options {
     /// Whether the command line had `--contract keyed` or `keyed-any-body`. Under `--any-path`, the mock then accepts
     /// the `--key` field as an idempotency key, even if it is an ordinary field such as `order_id`.
     pub has_explicit_keyed_contract: bool,
+    pub time_limits: TimeLimits,
 
     // The remaining fields record what the user typed, so that the lab's advice can fit the command line.
     /// Whether the command line had `--match`.

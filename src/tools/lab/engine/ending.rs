@@ -26,7 +26,6 @@ use retryscope_core::model::{SimDuration, Time};
 use super::Engine;
 use super::quiet_period::LONGEST_DEFAULT_QUIET_PERIOD;
 use super::state::EngineState;
-use super::upstream::IN_FLIGHT_TIMEOUT;
 use crate::count::settle_limit;
 
 /// How long the upstream may take to respond and be counted after the user has asked to exit.
@@ -228,7 +227,7 @@ impl Engine {
 
         // Each change of the count restarts the quiet period, so `settle_limit` allows for several periods.
         let time_to_settle = settle_limit(quiet_period_max);
-        time_to_settle + IN_FLIGHT_TIMEOUT
+        time_to_settle + self.options().time_limits.in_flight
     }
 }
 

@@ -16,9 +16,6 @@ use super::state::EngineState;
 use super::{Engine, Ticket, call_index};
 use crate::evidence::{Counting, DeliveryId, Doubt, Effect, Ledger, Outcome, Response};
 
-/// How long an HTTP upstream may take to respond once the run is ending.
-pub(crate) const IN_FLIGHT_TIMEOUT: Duration = Duration::from_secs(30);
-
 /// The engine's instruction to deliver a call to the upstream once.
 #[derive(Clone, Copy, Debug)]
 pub struct Dispatch {

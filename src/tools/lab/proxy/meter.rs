@@ -16,16 +16,12 @@ use tokio::time::{sleep, timeout};
 
 use crate::count::{CountError, Counter, POLL_INTERVAL, settle_limit};
 use crate::evidence::{self, Counting, DeliveryId, Ledger};
-use crate::lab::engine::{CountRequest, Dispatch, Engine, IN_FLIGHT_TIMEOUT};
+use crate::lab::engine::{CountRequest, Dispatch, Engine};
 
 /// The maximum number of write requests that the upstream handles concurrently.
 const CONCURRENCY_MAX: u32 = 256;
-/// How long the baseline waits for the previous run's requests to finish.
-const PREVIOUS_RUN_TIMEOUT: Duration = IN_FLIGHT_TIMEOUT;
 /// How long to retry the first count of a run. No later count can replace it.
 const BASELINE_TIMEOUT: Duration = Duration::from_secs(2);
-/// A delay that a client with a short timeout may notice.
-const SLOW_COUNT: Duration = Duration::from_millis(200);
 const PREVIOUS_RUN_BUSY: &str =
     "The service was still handling requests of the previous run, so their effects may be counted in this one.";
 
@@ -80,7 +76,8 @@ impl EffectMeter {
         // Counting holds up the response, and may itself make the client time out. Record the delay if it is long, both
         // in itself and compared with the time that the service took.
         let added_delay = arrived.elapsed().saturating_sub(service_time);
-        let is_noticeable = added_delay >= SLOW_COUNT && added_delay >= service_time / 4;
+        let is_noticeable =
+            added_delay >= self.engine.options().time_limits.slow_count && added_delay >= service_time / 4;
         if self.counter.is_some() && is_noticeable {
             self.engine.record_slow_count(dispatch, added_delay);
         }
@@ -131,7 +128,8 @@ impl EffectMeter {
             return;
         }
         // Every slot is free once the previous run's requests have finished.
-        if timeout(PREVIOUS_RUN_TIMEOUT, self.delivery_slots.acquire_many(CONCURRENCY_MAX)).await.is_err() {
+        let limit = self.engine.options().time_limits.in_flight;
+        if timeout(limit, self.delivery_slots.acquire_many(CONCURRENCY_MAX)).await.is_err() {
             // This warning also makes the verdict unknown.
             self.engine.warn_unknown(PREVIOUS_RUN_BUSY);
         }

@@ -62,6 +62,7 @@ impl Router {
     async fn serve_connection(self, stream: TcpStream, peer: IpAddr, has_request: Arc<AtomicBool>) {
         let Some(stream) = self.open(stream).await else { return };
         let socket = Connection::new(stream);
+        let half_close_window = self.engine.options().time_limits.half_close;
         // If the real service accepts a WebSocket upgrade, this tunnel relays the rest of the connection.
         let tunnel = Tunnel::default();
         let service = service_fn(|mut request: Request<Incoming>| {
@@ -82,7 +83,7 @@ impl Router {
         let serving = poll_fn(|context| http.poll_without_shutdown(context));
         // `run_until_disconnect` returns `None` if the client disconnects first. The early return drops the pending
         // request, so the engine learns that the client gave up.
-        let Some(ended) = socket.run_until_disconnect(serving).await else {
+        let Some(ended) = socket.run_until_disconnect(serving, half_close_window).await else {
             return;
         };
         if let Err(error) = ended {

@@ -23,8 +23,6 @@ pub(crate) const MCP_VARIABLE: &str = "RETRYSCOPE_MCP_URL";
 const RUN_VARIABLE: &str = "RETRYSCOPE_RUN";
 /// Programs differ in which of these they read.
 const NO_PROXY_VARIABLES: [&str; 2] = ["no_proxy", "NO_PROXY"];
-/// How long a client has to exit before it is killed.
-const GRACE_PERIOD: Duration = Duration::from_secs(2);
 /// How long to wait for more output from an exited client, whose children may hold the pipe open.
 const SILENCE_TIMEOUT: Duration = Duration::from_millis(500);
 /// How long to go on forwarding that output. Those children may also never stop writing.
@@ -105,10 +103,10 @@ impl Child {
     }
 
     /// Asks the client to exit, kills it after the grace period or once `kill_now` is set, and drains its output.
-    pub(crate) fn end(self, kill_now: &AtomicBool) {
+    pub(crate) fn end(self, grace_period: Duration, kill_now: &AtomicBool) {
         let Self { mut process, output, output_ends } = self;
         process.terminate();
-        process.wait_for_exit(GRACE_PERIOD, kill_now);
+        process.wait_for_exit(grace_period, kill_now);
         // Dropping the process kills it.
         drop(process);
         output.wait_for_end(&output_ends);

@@ -11,7 +11,7 @@ use super::{Session, SessionOptions, Signals};
 use crate::http::BODY_BYTES_MAX;
 use crate::lab::config::options::Options;
 use crate::lab::engine::{Engine, Setup};
-use crate::lab::proxy::mcp::stdio::{SHUTDOWN_TIMEOUT, ServerProcess, StdioProxy};
+use crate::lab::proxy::mcp::stdio::{ServerProcess, StdioProxy};
 use crate::lab::report::result::LabResult;
 use crate::lab::report::save::RecordFile;
 use crate::lab::server::{ServerThread, start_thread};
@@ -91,7 +91,7 @@ impl StdioLab {
         // Lets watchers receive the last events.
         thread::sleep(watch::SEND_INTERVAL * 2);
         // The proxied server gets one timeout to finish its calls, and another to exit.
-        _ = self.proxied_server_exit.recv_timeout(SHUTDOWN_TIMEOUT * 2);
+        _ = self.proxied_server_exit.recv_timeout(self.engine.options().time_limits.exit * 2);
         Ok(result)
     }
 }

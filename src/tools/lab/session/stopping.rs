@@ -64,7 +64,7 @@ pub(super) fn stop_client(mut child: Child, engine: &Engine, lab: &LabAddress, k
         ClientEnd::CutOff
     };
 
-    child.end(kill_now);
+    child.end(engine.options().time_limits.exit, kill_now);
     // The client may have sent more during its grace period.
     drain_requests(engine, lab);
     client_end

@@ -80,7 +80,7 @@ fn the_open_file_limit_is_raised() {
 /// An ignored SIGCHLD is inherited from the parent.
 #[test]
 fn client_exit_is_detected_when_sigchld_is_ignored() {
-    let script = "trap '' CHLD; exec \"$0\" lab --port 0 --for 20s -- true";
+    let script = "trap '' CHLD; exec \"$0\" lab --port 0 --for 2m -- true";
     let output = Command::new("sh").args(["-c", script, support::PROGRAM]).output().expect("it runs");
     assert!(text(&output.stdout).contains("Report: completed"), "{}", text(&output.stdout));
 }

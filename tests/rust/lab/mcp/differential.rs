@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use retryscope::model::draw::{self, Stream};
 use retryscope::sim::live::FaultSchedule;
 use retryscope::trace::Verdict;
 use retryscope_tools::lab::engine::{LossMode, Setup};
@@ -16,6 +15,7 @@ use serde_json::{Value, json};
 
 use super::buyer::Buyer;
 use super::shop::{Behaviour, Deduplication, ResultStyle, Shop, TRANSPORTS};
+use crate::lab::seeded::Random;
 use crate::lab::sockets::setup;
 
 const DEFAULT_CASES: u64 = 500;
@@ -61,23 +61,11 @@ struct Case {
     http_errors: bool,
 }
 
-struct Random {
-    seed: u64,
-    draws: u64,
-}
-
-impl Random {
-    fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
-        self.draws += 1;
-        choices[usize::try_from(draw::bits(self.seed, Stream::CallFault, self.draws) % choices.len() as u64).unwrap()]
-    }
-}
-
 impl Case {
     fn generate(seed: u64) -> Self {
         use Deduplication::{AcrossUsers, FailsFirst, Marked, Silent};
         use ResultStyle::{AfterConfirmation, Constant, Numbered, Structured, TaskHandle};
-        let mut random = Random { seed, draws: 0 };
+        let mut random = Random::new(seed);
         Self {
             server: Behaviour {
                 transport: random.pick(&TRANSPORTS),

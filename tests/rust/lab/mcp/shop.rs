@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread;
 use std::time::Duration;
 
+use crate::lab::sockets::open_with;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use retryscope_tools::lab::Lab;
@@ -114,7 +115,7 @@ impl Shop {
     pub(super) fn behind_lab_matching(&self, pattern: &str, setup: Setup, options: Options) -> Lab {
         let address = format!("http://{}", self.address).parse().unwrap();
         let upstream = Upstream { address, match_patterns: vec![pattern.parse().unwrap()], count: None, key: None };
-        Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup, Some(upstream), options).unwrap()
+        open_with(setup, Some(upstream), options)
     }
 }
 

@@ -1,7 +1,6 @@
 //! The mock server under revision 2026-07-28.
 
 use std::io;
-use std::net::Ipv4Addr;
 
 use retryscope_tools::lab::Lab;
 use retryscope_tools::lab::engine::{LossMode, Setup};
@@ -10,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::acme;
 use super::client::{Response, send};
-use crate::lab::sockets::{charged_each, charges, open, setup, until};
+use crate::lab::sockets::{charged_each, charges, open, open_with, setup, until};
 
 const CALL_HEADERS: &str = "mcp-protocol-version: 2026-07-28\r\nmcp-method: tools/call\r\nmcp-name: create_charge\r\n";
 
@@ -103,7 +102,7 @@ fn http_errors_and_task_names_apply_to_the_mock() {
         let mut options = Options::default();
         options.mcp.http_errors = true;
         options.key = Some("order".to_owned());
-        let lab = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup(fault), None, options).unwrap();
+        let lab = open_with(setup(fault), None, options);
         let statuses = [7, 7, 8].map(|order| {
             let body = charge(&json!({ "customer": "acme", "amountCents": 1, "order": order }));
             post(&lab, CALL_HEADERS, &body).unwrap().status

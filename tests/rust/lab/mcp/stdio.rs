@@ -2,11 +2,11 @@
 
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
@@ -124,6 +124,15 @@ impl Drop for Lab {
     }
 }
 
+/// Waits until a lab's record has this many responses. An ending lab would give its server only 2 s to send them.
+fn wait_for_responses(record: &Path, count: usize) {
+    let began = Instant::now();
+    while fs::read_to_string(record).unwrap().matches(r#""payload":{"response":"#).count() < count {
+        assert!(began.elapsed() < PATIENCE, "{}", fs::read_to_string(record).unwrap());
+        thread::sleep(Duration::from_millis(5));
+    }
+}
+
 fn acme() -> Value {
     json!({ "name": "create_charge", "arguments": { "customer": "acme", "amountCents": 4_900 } })
 }
@@ -217,17 +226,21 @@ fn start_proxy(dir: &TempDir, args: &[&str], server: &[&str]) -> Lab {
 #[test]
 fn strict_sets_the_exit_status_for_the_mock_and_the_proxy() {
     let dir = TempDir::new("strict");
-    let args = ["--strict", "--fault", "redelivery", "--time-scale", "0.01"];
+    let record = dir.0.join("run.json");
+    let args = ["--strict", "--fault", "redelivery", "--time-scale", "0.01", "--out", record.to_str().expect("UTF-8")];
     // No key is a duplicate. With two customers, no fault touches the second.
     for (customers, is_keyed, expected) in [(&["a"][..], true, 0), (&["a"], false, 1), (&["a", "b"], true, 1)] {
-        for mut lab in [Lab::initialized(&dir, &args), start_proxy(&dir, &args, &[])] {
+        for is_proxy in [false, true] {
+            let mut lab = if is_proxy { start_proxy(&dir, &args, &[]) } else { Lab::initialized(&dir, &args) };
             for customer in customers {
                 let arguments =
                     json!({ "customer": customer, "amountCents": 1, "idempotencyKey": is_keyed.then_some(customer) });
                 lab.request("tools/call", &json!({ "name": "create_charge", "arguments": arguments }));
             }
+            wait_for_responses(&record, customers.len() + 1);
             let (code, output) = lab.end();
             assert_eq!(code, Some(expected), "{output}");
+            fs::remove_file(&record).unwrap();
         }
     }
 }

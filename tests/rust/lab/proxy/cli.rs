@@ -1,5 +1,6 @@
 //! The reverse proxy through the command line.
 
+use std::io::{BufRead as _, BufReader};
 use std::process::Command;
 
 use super::*;
@@ -143,16 +144,27 @@ fn a_scenarios_delayed_copy_arrives_in_real_time() {
     let started = Instant::now();
     let server = serve(move |_, stream| {
         _ = sender.send(started.elapsed());
-        respond(stream, 201, "", json!({ "id": started.elapsed().as_millis() }).to_string());
+        respond(stream, 201, "", json!({ "id": started.elapsed().as_micros() }).to_string());
     });
     let output = run_lab(&server.url(), &["--scenario", &file.to_string_lossy(), "--time-scale", "0.025"]);
     std::fs::remove_file(file).expect("the file exists");
 
     assert!(arrivals.try_iter().nth(1) >= Some(Duration::from_secs(2)));
-    assert!(String::from_utf8_lossy(&output.stderr).contains("for a delayed request"));
     let result = result_of(&output);
     assert_eq!((output.status.code(), &result["verdict"]), (Some(1), &json!("duplicate")));
     assert!(result["notes"].to_string().contains("shortened the delay to 2 s"), "{result}");
+}
+
+#[test]
+fn the_lab_says_that_it_waits_for_a_delayed_copy() {
+    let mut lab = lab_command(&new_shop_url(), &["--fault", "redelivery", "--time-scale", "100", "--format", "json"]);
+    let mut lab = lab.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("the lab runs");
+
+    let mut lines = BufReader::new(lab.stderr.take().expect("a pipe")).lines().map_while(Result::ok);
+    let has_said_so = lines.any(|line| line.contains("for a delayed request"));
+
+    lab.kill().and_then(|()| lab.wait()).expect("the lab ends");
+    assert!(has_said_so);
 }
 
 #[cfg(unix)]

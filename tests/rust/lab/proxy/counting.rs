@@ -56,15 +56,11 @@ fn late_effects_are_counted() {
                 let response = exchange(&lab, &request("POST", path, "", ORDER)).expect("a response");
                 assert_eq!((response.status, charges(&lab)), (status, then));
                 // The service writes after its response, and after the client has finished.
-                let later = thread::spawn(move || {
-                    thread::sleep(Duration::from_millis(300));
-                    shop.orders.lock().expect("no panic").push(json!({}));
-                });
+                shop.write_late(1);
                 let result = finish(&lab).result;
                 assert_eq!((result.charges, result.verdict), (final_count, verdict), "{}", result.line());
                 assert_eq!(result.failure(None).is_none(), verdict == Some(Verdict::ExactlyOnce));
                 assert_eq!(lab.engine.error(), None);
-                later.join().expect("no panic");
             });
         }
     });
@@ -140,7 +136,6 @@ fn a_second_effect_after_the_response_is_a_duplicate() {
                 let lab = in_front_of(shop.address, "POST /*", count, setup(fault));
                 for _ in 0..requests {
                     _ = exchange(&lab, &request("POST", "/soon", "idempotency-key: order-7\r\n", ORDER));
-                    until(&lab, |_| shop.orders() > 0);
                 }
                 let result = finish(&lab).result;
                 assert_eq!(

@@ -30,8 +30,8 @@ fn a_stated_number_decides_in_front_of_a_service_and_in_the_mock() {
         ("redelivery", "a", 2, DUPLICATE),
     ] {
         let service = Counted::open(fault, expecting(effects), append);
-        let mock = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup(fault), None, expecting(effects));
-        for (lab, path) in [(&service.lab, "/orders"), (&mock.expect("a free port"), "/charges")] {
+        let mock = open_with(setup(fault), None, expecting(effects));
+        for (lab, path) in [(&service.lab, "/orders"), (&mock, "/charges")] {
             for item in items.bytes() {
                 let body = json!({ "customer": "acme", "amountCents": 4900, "item": item }).to_string();
                 _ = exchange(lab, &request("POST", path, "", &body));

@@ -1,6 +1,9 @@
 //! Fault injection and forwarding.
 
+use retryscope_tools::lab::time_limits::TimeLimits;
+
 use super::*;
+use crate::lab::sockets::{DISTANT_LIMITS, open_with_limits};
 
 #[test]
 fn upstream_options_are_validated() {
@@ -87,14 +90,18 @@ fn a_late_request_arrives_after_its_client_has_gone() {
 #[ignore = "slow: the lab still gives the service 5 s to respond"]
 fn an_interrupt_does_not_wait_for_a_hung_service() {
     let hangs = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let lab = in_front_of(hangs.local_addr().expect("an address"), "POST /orders", None, setup("none"));
+    let upstream = upstream("POST /orders", &format!("http://{}", hangs.local_addr().expect("an address")), None);
+    let time_limits = TimeLimits { in_flight: Duration::from_hours(1), ..DISTANT_LIMITS };
+    let lab = open_with_limits(setup("none"), Some(upstream), Options { time_limits, ..Options::default() });
     let mut stream = connect(&lab);
     stream.write_all(&request("POST", "/orders", "", ORDER)).expect("the request is sent");
     until(&lab, |lab| lab.engine.inspect(|live, _| live.upstream_in_flight()) == 1);
-    let began = Instant::now();
+
     lab.engine.hurry();
-    lab.engine.finish(lab.engine.run_number());
-    assert!(began.elapsed() < Duration::from_secs(20), "the normal limit is 30 s");
+    let engine = lab.engine.clone();
+    let ending = thread::spawn(move || engine.finish(engine.run_number()));
+
+    until(&lab, |_| ending.is_finished());
     assert_eq!(lab.engine.error().as_deref(), Some("the service had not responded to 1 request when the run ended"));
 }
 

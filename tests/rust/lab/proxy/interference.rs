@@ -1,10 +1,13 @@
 //! The lab's own counting, limits and headers must not be blamed on the client or the service, or hide an effect.
 
 use std::num::NonZeroU32;
-use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
+
+use retryscope_tools::lab::time_limits::TimeLimits;
 
 use super::groupings::{Counted, append};
 use super::*;
+use crate::lab::sockets::{DISTANT_LIMITS, open_with_limits};
 
 fn expecting(effects: u32) -> Options {
     Options { expect: NonZeroU32::new(effects), settle: Some(Duration::ZERO), ..Options::default() }
@@ -16,28 +19,36 @@ fn cause(summary: &RunSummary) -> String {
 
 #[test]
 fn a_slow_count_is_named_as_the_cause_of_a_timeout() {
+    const SLOW_COUNT: Duration = Duration::from_millis(50);
     let rows = Arc::new(AtomicUsize::new(0));
     let stored = Arc::clone(&rows);
-    let connection = Arc::new(Mutex::new(()));
-    let impatient_client = Arc::clone(&connection);
+    let order_sent_at = Arc::new(Mutex::new(Instant::now()));
+    let impatient_client = Arc::clone(&order_sent_at);
     let server = serve(move |request, stream| {
         if request.is_get() {
-            // The count after the impatient client's order lasts until that client has hung up.
+            // The count after the impatient client's order lasts until that client has hung up. It is also slow
+            // compared with the order itself, however long that took.
             if stored.load(Ordering::SeqCst) == 2 {
-                drop(impatient_client.lock());
+                let order_time = impatient_client.lock().expect("no panic").elapsed();
+                thread::sleep(order_time / 4);
             }
-            thread::sleep(Duration::from_millis(300));
+            thread::sleep(SLOW_COUNT);
             return respond(stream, 200, "", stored.load(Ordering::SeqCst).to_string());
         }
         respond(stream, 201, "", json!({ "id": stored.fetch_add(1, Ordering::SeqCst) }).to_string());
     });
     for is_patient in [true, false] {
-        let lab = open_proxy(&server.url(), Count::new("GET /count", "").ok(), setup("none"), expecting(1));
+        let options = Options { time_limits: TimeLimits { slow_count: SLOW_COUNT, ..DISTANT_LIMITS }, ..expecting(1) };
+        let upstream = upstream("POST /*", &server.url(), Count::new("GET /count", "").ok());
+        let lab = open_with_limits(setup("none"), Some(upstream), options);
         if !is_patient {
-            let _connected = connection.lock().expect("no panic");
+            let mut sent_at = order_sent_at.lock().expect("no panic");
+            *sent_at = Instant::now();
             let mut stream = connect(&lab);
             stream.write_all(&request("POST", "/orders", "", ORDER)).expect("the request is sent");
             until(&lab, |_| rows.load(Ordering::SeqCst) == 2);
+            drop(stream);
+            until(&lab, |lab| lab.engine.inspect(|live, _| live.waiting()) == 0);
         }
         order(&lab, None).expect("a response");
         let summary = finish(&lab);
@@ -109,10 +120,13 @@ fn the_final_count_waits_as_long_as_an_effect_has_lagged() {
     const LAG: Duration = Duration::from_millis(600);
     let accepted = Arc::new(Mutex::new(Vec::<Instant>::new()));
     let queue = Arc::clone(&accepted);
+    let follows_write = AtomicBool::new(false);
     let server = serve(move |request, stream| {
         let mut queue = queue.lock().expect("no panic");
         queue.extend((!request.is_get()).then(Instant::now));
-        let written = queue.iter().filter(|at| at.elapsed() >= LAG).count();
+        // The count right after a write never shows that write, even if the machine has stalled in between.
+        let hidden = usize::from(follows_write.swap(!request.is_get(), Ordering::SeqCst));
+        let written = queue.iter().rev().skip(hidden).filter(|at| at.elapsed() >= LAG).count();
         respond(stream, 200, "", if request.is_get() { written.to_string() } else { "{}".to_owned() });
     });
     let lab = open_proxy(&server.url(), Count::new("GET /count", "").ok(), setup("lost-ack"), expecting(1));

@@ -13,6 +13,8 @@ pub(super) struct Shop {
     /// Whether listing the orders fails.
     pub is_closed: Arc<AtomicBool>,
     pub has_slow_request: Arc<AtomicBool>,
+    /// For each order that is yet to be written, how many more counts miss it.
+    late_orders: Arc<Mutex<Vec<usize>>>,
 }
 
 impl Shop {
@@ -20,8 +22,13 @@ impl Shop {
     pub(super) fn open() -> Self {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).expect("a free port");
         let address = listener.local_addr().expect("its address");
-        let shop =
-            Self { address, orders: Arc::default(), is_closed: Arc::default(), has_slow_request: Arc::default() };
+        let shop = Self {
+            address,
+            orders: Arc::default(),
+            is_closed: Arc::default(),
+            has_slow_request: Arc::default(),
+            late_orders: Arc::default(),
+        };
         let handler = shop.clone();
         std::mem::forget(Server::on(listener, move |mut stream| {
             let Some(request) = Request::read(&mut stream) else { return };
@@ -35,6 +42,19 @@ impl Shop {
         self.orders.lock().expect("no panic").len()
     }
 
+    /// Writes an order in the background, so slowly that the next `missed_counts` counts do not show it.
+    pub(super) fn write_late(&self, missed_counts: usize) {
+        self.late_orders.lock().expect("no panic").push(missed_counts);
+    }
+
+    fn write_due_orders(&self, orders: &mut Vec<Value>) {
+        let mut late_orders = self.late_orders.lock().expect("no panic");
+        orders.extend(late_orders.extract_if(.., |missed_counts| *missed_counts == 0).map(|_| json!({})));
+        for missed_counts in late_orders.iter_mut() {
+            *missed_counts -= 1;
+        }
+    }
+
     fn route(&self, request: &str, headers: &BTreeMap<String, String>, body: &[u8]) -> (u16, &'static str, String) {
         let request = if request.starts_with("PUT /api/orders/") { "POST /api/orders" } else { request };
         let omits_marker = request == "POST /api/slow-and-silent";
@@ -46,7 +66,10 @@ impl Shop {
         let mut orders = self.orders.lock().expect("no panic");
         match request {
             "GET /api/orders" if self.is_closed.load(Ordering::Relaxed) => (503, "", "{}".to_owned()),
-            "GET /api/orders" => (200, "", json!({ "data": *orders, "total": orders.len() }).to_string()),
+            "GET /api/orders" => {
+                self.write_due_orders(&mut orders);
+                (200, "", json!({ "data": *orders, "total": orders.len() }).to_string())
+            }
             "GET /api/page" => (200, "", json!(orders.first().as_slice()).to_string()),
             "GET /api/mine" if headers.get("authorization").is_none_or(|who| who != "Bearer a:b") => {
                 (401, "", "{}".to_owned())
@@ -77,14 +100,9 @@ impl Shop {
                 (status, if marker { "x-idempotency-replay: 1\r\n" } else { "" }, r#"{"id":1}"#.to_owned())
             }
             "POST /api/soon" => {
-                let all = Arc::clone(&self.orders);
-                let order = json!({ "id": format!("{:?}", Instant::now()) });
-                let response = order.to_string();
-                thread::spawn(move || {
-                    thread::sleep(Duration::from_millis(100));
-                    all.lock().expect("no panic").push(order);
-                });
-                (201, "", response)
+                // The count after the response misses the order. The first final count misses a second order too.
+                self.write_late(orders.len() + 1);
+                (201, "", json!({ "id": orders.len() + 1 }).to_string())
             }
             "POST /api/event" => {
                 let is_new = orders.is_empty();

@@ -165,15 +165,9 @@ fn a_half_closed_client_gets_its_response() {
     });
     for method in ["POST", "PUT"] {
         let lab = proxy_for(&server);
-        // The lab answers a report under the engine's lock, so the next request and its end of file arrive together.
-        let mut stream = lab.engine.inspect(|_, _| {
-            let mut report = connect(&lab);
-            report.write_all(&request("POST", "/retryscope/report", "", "completed")).expect("the report is sent");
-            let mut stream = connect(&lab);
-            stream.write_all(&request(method, "/orders", "", ORDER)).expect("the request is sent");
-            stream.shutdown(std::net::Shutdown::Write).expect("a half-close");
-            stream
-        });
+        let mut stream = connect(&lab);
+        stream.write_all(&request(method, "/orders", "", ORDER)).expect("the request is sent");
+        stream.shutdown(std::net::Shutdown::Write).expect("a half-close");
         let mut response = String::new();
         stream.read_to_string(&mut response).expect("a response");
         assert!(response.starts_with("HTTP/1.1 102 Processing\r\n\r\nHTTP/1.1 201"), "{method}: {response}");

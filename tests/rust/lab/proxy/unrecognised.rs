@@ -63,8 +63,8 @@ impl Run {
             count: flags.has_count.then(|| Count::new("GET /count", "").expect("a count")),
             key: None,
         };
-        let lab = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup("lost-ack"), Some(upstream), options);
-        Self { lab: lab.expect("a free port"), rows, _server: server }
+        let lab = open_with(setup("lost-ack"), Some(upstream), options);
+        Self { lab, rows, _server: server }
     }
 
     fn post(&self, path: &str, headers: &str, body: &str) {

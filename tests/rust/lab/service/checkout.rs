@@ -1,7 +1,6 @@
 //! Stripe checkouts: intents, captures, refunds, declines, and the task that each payment belongs to.
 
 use std::io::Write as _;
-use std::net::Ipv4Addr;
 
 use retryscope::model::{Contract, SimDuration, Time};
 use retryscope::trace::Verdict;
@@ -10,7 +9,7 @@ use retryscope_tools::lab::engine::{LossMode, Setup};
 use retryscope_tools::lab::options::Options;
 use serde_json::{Value, json};
 
-use crate::lab::sockets::{charges, connect, exchange, open, request, setup, until};
+use crate::lab::sockets::{charges, connect, exchange, open, open_with, request, setup, until};
 
 const ORDER: &str = "amount=500&currency=usd";
 const CONFIRM: &str = "payment_intents/pi_lab_1/confirm";
@@ -35,7 +34,7 @@ fn verdict(lab: &Lab) -> Option<Verdict> {
 
 fn open_resetting(fault: &str, key: Option<&str>) -> Lab {
     let options = Options { key: key.map(str::to_owned), ..Options::default() };
-    Lab::open((Ipv4Addr::LOCALHOST, 0).into(), Setup { lost: LossMode::Reset, ..setup(fault) }, None, options).unwrap()
+    open_with(Setup { lost: LossMode::Reset, ..setup(fault) }, None, options)
 }
 
 #[test]
@@ -386,7 +385,7 @@ fn a_key_that_is_resent_after_a_500_needs_a_chosen_contract() {
     ] {
         let options = Options { has_default_contract, ..Options::default() };
         let setup = Setup { lost: LossMode::Reset, ..setup(fault) };
-        let lab = Lab::open((Ipv4Addr::LOCALHOST, 0).into(), setup, None, options).unwrap();
+        let lab = open_with(setup, None, options);
 
         for _ in 0..sends {
             post_with(&lab, "idempotency-key: k\r\n", "charges", &format!("{ORDER}&{CARD}"));

@@ -38,16 +38,13 @@ use crate::mcp::pipes::{Line, Pipes, start_server};
 use crate::mcp::rpc::{CALLS_MAX, too_many_calls};
 use crate::process::Process;
 
-// If the client closes its output, these four waits follow one another.
+// If the client closes its output, these two waits follow one another. The server then gets `TimeLimits::exit` to
+// finish its calls, and as long again to exit.
 
 /// A client may close its output and keep reading. The lab then waits up to this long for its running tool calls.
 const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// After the wait of [`HALF_CLOSE_TIMEOUT`], the client still gets responses for this long.
 const HALF_CLOSE_GRACE: Duration = Duration::from_millis(500);
-/// How long the server may take to finish its calls after the client has gone.
-const LAST_RESPONSES_TIMEOUT: Duration = SHUTDOWN_TIMEOUT;
-/// How long the server may take to exit.
-pub const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 
 type LineSender = Sender<String>;
 
@@ -88,10 +85,11 @@ impl StdioProxy {
     /// Attaches to the engine. The future relays messages until the run ends, and then shuts the server down.
     pub(in crate::lab) fn start(client: Pipes, server: ServerProcess, engine: Engine) -> impl Future<Output = ()> {
         let ServerProcess { process, pipes: server_pipes, tool_patterns } = server;
+        let last_responses_timeout = engine.options().time_limits.exit;
         // The meter counts the server's effects, and may do so by calling a tool through this same proxy.
         let proxy = Arc::new_cyclic(|proxy| {
             let meter =
-                EffectMeter::new(engine.clone(), effect_counter(&engine, proxy.clone()), LAST_RESPONSES_TIMEOUT);
+                EffectMeter::new(engine.clone(), effect_counter(&engine, proxy.clone()), last_responses_timeout);
             Self {
                 interceptor: Interceptor::new(engine, meter),
                 tool_patterns,
@@ -130,7 +128,8 @@ impl StdioProxy {
         // The end of its input tells the server to exit. If it does not, dropping its `Process` kills it.
         *self.server_input.lock() = None;
         let never_interrupted = AtomicBool::new(false);
-        _ = spawn_blocking(move || server.wait_for_exit(SHUTDOWN_TIMEOUT, &never_interrupted)).await;
+        let limit = self.interceptor.engine.options().time_limits.exit;
+        _ = spawn_blocking(move || server.wait_for_exit(limit, &never_interrupted)).await;
     }
 
     async fn relay_client(self: Arc<Self>, mut lines: Receiver<Line>) {
@@ -320,4 +319,36 @@ fn effect_counter(engine: &Engine, proxy: Weak<StdioProxy>) -> Option<Counter> {
             proxy.count(&tool).await.map_err(|error| tool.describe_error(&error))
         }
     }))
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::{fs, io};
+
+    use retryscope_core::model::{Fault, Scenario, Strategy};
+
+    use super::*;
+    use crate::lab::config::options::Options;
+    use crate::lab::config::time_limits::TimeLimits;
+    use crate::lab::engine::Setup;
+
+    #[tokio::test]
+    async fn the_server_reads_end_of_file_and_gets_time_to_exit() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("ended");
+        let script = r#"cat >/dev/null; sleep 0.2; echo in order > "$0""#;
+        let command = ["sh".into(), "-c".into(), script.into(), file.clone().into()];
+        let server = ServerProcess::start(&command, Vec::new()).unwrap();
+        let (client, _writer) = Pipes::open(io::empty(), io::sink(), 1_024).unwrap();
+        let [no_fault, ..] = Fault::presets();
+        let setup = Setup::new(Scenario::new(Strategy::presets()[0].clone(), no_fault));
+        let time_limits = TimeLimits { exit: Duration::from_mins(1), ..TimeLimits::default() };
+        let engine = Engine::with_options(setup, Options { time_limits, ..Options::default() });
+
+        let proxy = StdioProxy::start(client, server, engine.clone());
+        let (finished, ()) = tokio::join!(spawn_blocking(move || engine.finish(engine.run_number())), proxy);
+
+        finished.unwrap();
+        assert_eq!(fs::read_to_string(file).unwrap(), "in order\n");
+    }
 }

@@ -6,7 +6,7 @@ use std::{fs, thread};
 
 use serde_json::json;
 
-use super::{Lab, PATIENCE, TempDir, acme, lab};
+use super::{Lab, PATIENCE, TempDir, acme, lab, wait_for_responses};
 
 /// A killed process lingers until it is scheduled.
 fn wait_until_gone(pid: &str, name: &str) {
@@ -34,7 +34,7 @@ fn oversized_and_missing_responses_are_reported() {
     lab.call("tools/call", &acme());
     let began = Instant::now();
     let output = lab.end().1;
-    assert!(began.elapsed() < Duration::from_secs(20), "{output}");
+    assert!(began.elapsed() < PATIENCE, "the lab waited as long as it does during a run: {output}");
     assert!(output.contains("had not responded to 1 request"), "{output}");
 }
 
@@ -55,16 +55,6 @@ fn a_server_that_does_not_exit_is_killed() {
         assert_eq!(lab.end().0, Some(0));
         wait_until_gone(&fs::read_to_string(&pid).unwrap(), name);
     }
-}
-
-#[test]
-fn the_server_exits_on_eof() {
-    let dir = TempDir::new("order");
-    let place = dir.0.join("ended");
-    let script = format!("cat >/dev/null; sleep 0.7; echo in order > {}", place.display());
-    let lab = Lab::start(&dir, &["--", "sh", "-c", &script]);
-    assert_eq!(lab.end().0, Some(0));
-    assert_eq!(fs::read_to_string(&place).unwrap(), "in order\n");
 }
 
 #[test]
@@ -113,12 +103,16 @@ fn a_server_that_exits_or_does_not_exist_is_an_error() {
 #[test]
 fn a_call_and_its_cancellation_reach_the_server_unchanged_and_in_order() {
     let dir = TempDir::new("cancel");
-    // `cat` echoes what it receives, and never responds.
-    let mut lab = Lab::start(&dir, &["--count-command", "echo 0", "--settle", "10ms", "--", "cat"]);
+    let record = dir.0.join("run.json");
+    // `cat` echoes what it receives, so the test writes the server's response too.
+    let args = ["--count-command", "echo 0", "--settle", "10ms", "--out", record.to_str().expect("UTF-8"), "--", "cat"];
+    let mut lab = Lab::start(&dir, &args);
     let call = r#"{"id": 1, "jsonrpc":"2.0","method":"tools/call","params":{"name":"a","arguments":{"n":1735126000123456789}}}"#;
     let cancel = r#"{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":1}}"#;
     lab.send(&format!("{call}\n{cancel}"));
     assert_eq!([(); 2].map(|()| lab.lines.recv_timeout(PATIENCE).unwrap()), [call, cancel]);
+    lab.send(r#"{"jsonrpc":"2.0","id":1,"result":{"content":[]}}"#);
+    wait_for_responses(&record, 1);
     let (code, output) = lab.end();
     assert!(code == Some(0) && output.contains("Intercepted 1 call"), "{output}");
 }

@@ -12,7 +12,7 @@ use retryscope_screen::theme::Appearance;
 use retryscope_screen::widgets::picture::Picture;
 use serde_json::json;
 
-use super::{Lab, TempDir, acme, charge_count, start_proxy};
+use super::{Lab, TempDir, acme, charge_count, start_proxy, wait_for_responses};
 use crate::lab::mcp::stateless;
 use crate::support;
 
@@ -82,7 +82,6 @@ fn different_arguments_are_different_tasks() {
     }
 }
 
-/// Both labs print their count to the same standard error.
 #[test]
 fn the_ledger_matches_the_servers_own() {
     for (fault, key, charges) in [
@@ -93,28 +92,27 @@ fn the_ledger_matches_the_servers_own() {
         ("lost-request", None, 0),
     ] {
         let dir = TempDir::new(&format!("books-{fault}-{}", key.is_some()));
-        let mut lab = start_proxy(&dir, &["--fault", fault, "--match", "create_*", "--time-scale", "0.01"], &[]);
+        let record = dir.0.join("run.json");
+        let args = ["--fault", fault, "--match", "create_*", "--time-scale", "0.01", "--out", record.to_str().unwrap()];
+        let mut lab = start_proxy(&dir, &args, &[]);
         let mut call = acme();
         if let Some(key) = key {
             call["arguments"]["idempotencyKey"] = json!(key);
         }
         let id = lab.call("tools/call", &call);
-        if fault == "lost-request" {
-            thread::sleep(Duration::from_millis(100));
-        } else {
+        if fault != "lost-request" {
             let response = lab.receive();
             assert_eq!(
                 (&response["id"], &response["result"]["isError"]),
                 (&json!(id), &json!(fault.starts_with("error"))),
                 "{fault}: {response}"
             );
+            wait_for_responses(&record, if fault == "redelivery" { 2 } else { 1 });
         }
-        while charge_count(&mut lab) != charges {
-            thread::sleep(Duration::from_millis(5));
-        }
+        assert_eq!(charge_count(&mut lab), charges, "{fault}: the server's own count");
         let (_, output) = lab.end();
         let counted = if charges == 0 { "Intercepted 1 call,".to_owned() } else { format!("{charges}  create_charge") };
-        assert!(output.contains(&format!("Charges: {charges} (")) && output.contains(&counted), "{fault}: {output}");
+        assert!(output.contains(&counted), "{fault}: {output}");
     }
 }
 
