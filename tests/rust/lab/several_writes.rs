@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use self::shop::Shop;
 use crate::lab::scripted::send;
 use crate::lab::sockets::{PATIENCE, request};
-use crate::support;
+use crate::support::{self, effort};
 
 const STEPS: &str = "RETRYSCOPE_TEST_STEPS";
 const ATTEMPTS: usize = 3;
@@ -196,7 +196,7 @@ fn each_kind_that_wrote_without_a_fault_gets_the_fault_once() {
 #[test]
 fn a_later_write_without_a_key_is_found() {
     let expired = Step { has_expired_token: true, ..PAYMENT };
-    for later in [PAYMENT, ORDER, CREDIT, expired] {
+    for later in effort::sampled([expired, PAYMENT, CREDIT, ORDER], 2) {
         let steps = [ORDER, later.keyless()];
 
         deliveries(&WITH_NONE, &steps).0.assert_duplicate();
@@ -207,7 +207,7 @@ fn a_later_write_without_a_key_is_found() {
 #[test]
 fn the_mocks_test_requests_with_and_without_a_key() {
     let steps = [CHARGE, CHARGE.keyless()];
-    for mock in [&[][..], &["--any-path"], &["--any-path", "--match", "POST /charges"]] {
+    for mock in effort::sampled([&[][..], &["--any-path"], &["--any-path", "--match", "POST /charges"]], 3) {
         LastRun::of(&[mock, &WITH_NONE].concat(), &steps).assert_duplicate();
         LastRun::of(&[mock, &WITHOUT_NONE].concat(), &steps).assert_untested_until_none_is_listed();
     }

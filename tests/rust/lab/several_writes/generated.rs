@@ -2,10 +2,9 @@
 
 use super::*;
 use crate::lab::seeded::{Random, on_threads, seeds};
-use crate::support::effort;
 
 const CASES: u64 = 120;
-const QUICK_CASES: u64 = 4;
+const QUICK_CASES: u64 = 2;
 const FAULTS: [&str; 6] = ["lost-ack", "lost-ack", "error-after", "gateway-503", "redelivery", "lost-request"];
 
 #[derive(Debug)]

@@ -34,7 +34,7 @@ fn oversized_and_missing_responses_are_reported() {
     lab.call("tools/call", &acme());
     let began = Instant::now();
     let output = lab.end().1;
-    assert!(began.elapsed() < PATIENCE, "the lab waited as long as it does during a run: {output}");
+    assert!(began.elapsed() < PATIENCE, "the lab kept waiting for the response: {output}");
     assert!(output.contains("had not responded to 1 request"), "{output}");
 }
 
