@@ -250,7 +250,7 @@ impl Grid {
         Cell { strategy: strategy.unwrap_or(other.chosen.strategy), fault: fault.unwrap_or(other.chosen.fault) }
     }
 
-    /// The column with this strategy. If there is none, `pinned-key` also matches its older name, `pinned-intent-key`.
+    /// The column with this strategy. If there is none, the presets `pinned-key` and `pinned-intent-key` match each other.
     fn column_of(&self, strategy: &Strategy) -> Option<usize> {
         let exact = self.strategies.iter().position(|other| other.is_variant_of(strategy));
         exact.or_else(|| self.strategies.iter().position(|other| other.shares_column_with(strategy)))

@@ -6,7 +6,7 @@ use retryscope::trace::Observed;
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::theme::Appearance;
 
-use crate::tui::lesson::{each_page, is_question, lesson};
+use crate::tui::lesson::{EXPLORE, each_page, is_question, lesson, present};
 use crate::tui::paint::{at_end, built_in_lesson, case, open, open_file, opened, paint, press, screen, text, words};
 use crate::tui::stage::Stage;
 
@@ -83,9 +83,10 @@ fn the_details_of_the_16_runs_fit_and_hold_their_numbers() {
 
 #[test]
 fn the_details_describe_the_fault_before_it_happens() {
-    let mut app = opened();
-    app.hide_future();
-    press(&mut app, "d");
+    let run = serde_json::json!({ "strategy": "verify-then-retry", "fault": "late-commit" });
+    let beats = serde_json::json!([{ "run": run, "at": "start", "say": ["A request will be late."] }]);
+    let mut app = present(&beats, Appearance::default());
+    press(&mut app, &format!("{EXPLORE} d"));
     let shown = words(&screen(&app));
     assert!(shown.contains("Fault On call 1, the request") && shown.contains("90 s"), "{shown}");
     assert!(!shown.contains("Outcome"), "{shown}");

@@ -45,7 +45,7 @@ const SLOW_REQUEST: &str = "second-worker hold deliver deliver wait wait release
 pub(super) fn level(number: usize, keys: &str) -> App {
     let mut app = app("naive-retry", "none", Appearance::default());
     press(&mut app, "j");
-    app.challenges_mut().choice = number - 1;
+    press_unchecked(&mut app, &"↓ ".repeat(number - 1));
     press(&mut app, "Enter");
     play(&mut app, keys);
     app

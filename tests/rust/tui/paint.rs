@@ -121,7 +121,8 @@ fn press_expecting(app: &mut App, names: &str, expects_effect: bool) -> ControlF
     flow
 }
 
-/// What a key can change. Status messages are left out, because a refused key shows one too.
+/// What a key can change. Status messages are left out, because a refused key shows one too. That stops the timer of a
+/// brief message, so a test of that timer needs [`press_unchecked`].
 #[derive(PartialEq)]
 struct Observation {
     clock: Time,
@@ -131,9 +132,12 @@ struct Observation {
 
 impl Observation {
     fn of(app: &mut App) -> Self {
-        let message = app.status_message_mut().take();
+        let message = app.status_message().cloned();
+        app.clear_message();
         let screen = render(app, SIZE);
-        *app.status_message_mut() = message;
+        if let Some(message) = message {
+            app.show_message(message);
+        }
         Self { clock: app.clock_time(), player: app.player(), screen }
     }
 }

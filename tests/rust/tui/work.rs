@@ -6,7 +6,7 @@ use retryscope::model::strategy::Attempts;
 use retryscope::model::task::Args;
 use retryscope::model::{AgentId, Fault, Scenario, SimDuration, Strategy, Time};
 use retryscope::sim::live::{FaultSchedule, LiveSimulator};
-use retryscope::trace::{Message, Payload, Trace, work};
+use retryscope::trace::{Trace, work};
 use retryscope_screen::app::App;
 use retryscope_screen::frame::window::SIZE_MIN;
 use retryscope_screen::lesson::state::LessonState;
@@ -164,17 +164,14 @@ fn what_if_simulates_only_the_selected_message() {
     };
     scenario.fault.plan.calls = (1..=8).map(call).collect();
     let mut app = open(&scenario, Appearance::default());
-    app.set_clock(Time::from_ms(15_000));
+    app.set_clock(Time::from_ms(500));
     paint(&app, (120, 40));
-    press(&mut app, "x Tab");
-    let what_if = app.message_faults_mut().expect("it is open");
+    // The screen opens on request 1, which is in flight, and has the most alternatives. Shift-Tab will return to it.
+    press(&mut app, "x Tab Tab");
+    let what_if = app.message_faults().expect("it is open");
     assert!(what_if.messages.len() > 500, "{}", what_if.messages.len());
-    // Tab will select the last original request so far, which has the most alternatives.
-    let is_copy = |message: &Message| matches!(message.payload, Payload::Request { copy_of: Some(_), .. });
-    let is_wanted = |message: &Message| !is_copy(message) && message.sent_at <= Time::from_ms(15_000);
-    what_if.message = what_if.messages.iter().rposition(is_wanted).expect("a request") - 1;
     let events = app.trace().events().len();
-    let cost = counted(|| press_unchecked(&mut app, "Tab"));
+    let cost = counted(|| press_unchecked(&mut app, "BackTab"));
     let what_if = app.message_faults().expect("it is open");
     assert_eq!(what_if.alternatives.as_ref().map(Vec::len), Ok(5));
     assert!(cost <= 6 * events, "{cost} of {events}");

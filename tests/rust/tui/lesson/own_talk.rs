@@ -8,6 +8,7 @@ use retryscope_core::lesson::retelling::quiz_about;
 use retryscope_core::lesson::{Lesson, full_text, quizzes};
 use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::screens::challenges::state::Challenges;
 use retryscope_screen::terminal::notes_window;
 use retryscope_screen::theme::Appearance;
 use serde_json::json;
@@ -122,7 +123,7 @@ fn a_retold_challenge_has_the_same_solution_and_no_payment() {
 #[test]
 fn a_retold_challenge_keeps_its_progress() {
     let mut app = own_talk(TICKET);
-    app.challenges_mut().progress.insert("The missing charge".to_owned(), true);
+    app.load_challenges_with(|| Challenges::new(Vec::new(), [("The missing charge".to_owned(), true)].into()));
     press(&mut app, "j");
     let solved = app.challenges().iter_with_status().filter(|(_, status)| status.is_some());
     assert_eq!(solved.map(|(challenge, _)| &*challenge.name).collect::<Vec<_>>(), ["The missing support ticket"]);
@@ -329,7 +330,7 @@ fn an_sms_is_whole_on_the_first_page_and_is_saved_with_its_recipient() {
 #[test]
 fn the_menu_opens_the_chosen_chapter_of_a_talk_that_lacks_others() {
     let mut app = open_file(&TICKET.replace("Printer is", "The printer of case-9 is"));
-    press(&mut app, "m → End ↑ Enter");
+    press(&mut app, "m → End ↑ ↑ Enter");
     assert!(screen(&app).contains("Q&A: Doesn't MCP handle this?"), "{}", screen(&app));
 }
 

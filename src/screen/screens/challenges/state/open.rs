@@ -144,9 +144,6 @@ impl Challenges {
     ///
     /// `open.hints` is the number of the hint on screen, counted from 1. It is 0 while there is none. `open.judged` is
     /// the grade.
-    ///
-    /// The app never has a hint on screen and a dismissed hint at once. But a caller of the library can set
-    /// `open.hints`, and then the later of the two hints counts.
     pub(crate) fn next_hint(&mut self) {
         let hint_count = self.selected_challenge().hints.len();
         let Some(open) = &mut self.open else { return };
@@ -154,7 +151,7 @@ impl Challenges {
 
         // If the last hint was dismissed, the remainder is 0, and hint 1 is next.
         let resume_after = self.dismissed_hint.take().and_then(|dismissed| dismissed.checked_rem(hint_count));
-        let previous_hint = open.hints.max(resume_after.unwrap_or(0));
+        let previous_hint = resume_after.unwrap_or(open.hints);
         let cycle_length = hint_count + 1;
         open.hints = (previous_hint + 1) % cycle_length;
     }
@@ -166,7 +163,7 @@ impl Challenges {
             open.judged = None;
             let shows_hint = open.hints > 0;
             if shows_hint {
-                self.dismissed_hint = self.dismissed_hint.max(Some(open.hints));
+                self.dismissed_hint = Some(open.hints);
             }
             open.hints = 0;
         }
