@@ -4,6 +4,7 @@
 //! workshop has two quizzes, which it saves as `quiz-before.json` and `quiz-after.json`.
 
 use std::fs::{self, DirEntry, Metadata};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
@@ -69,17 +70,55 @@ impl QuizResults {
     }
 }
 
+/// The file that a quiz with `--out` has written, which is the only one that it may replace.
+#[derive(Default)]
+pub(super) struct ResultsFile {
+    last_write: Option<WrittenFile>,
+}
+
+struct WrittenFile {
+    path: PathBuf,
+    content: String,
+}
+
+impl ResultsFile {
+    /// Returns the path that was used. If another program has written to `out`, that is a free name beside it.
+    fn write(&mut self, out: &Path, content: String) -> io::Result<PathBuf> {
+        let path = match &self.last_write {
+            Some(last) if last.is_unchanged() => {
+                write_atomically(&last.path, &content)?;
+                last.path.clone()
+            }
+            _ => files::numbered(out, 1..=NAMES_MAX, &content)?.0,
+        };
+        self.last_write = Some(WrittenFile { path: path.clone(), content });
+        Ok(path)
+    }
+}
+
+impl WrittenFile {
+    fn is_unchanged(&self) -> bool {
+        // The path may be a pipe or a huge file by now.
+        let has_same_size =
+            fs::metadata(&self.path).is_ok_and(|file| file.is_file() && file.len() == self.content.len() as u64);
+        has_same_size && fs::read(&self.path).is_ok_and(|content| content == self.content.as_bytes())
+    }
+}
+
 /// Saves the open quiz to its `--out` file, or else a workshop's quizzes, if any. Returns a status message.
-pub(super) fn save(app: &App) -> Result<String, String> {
-    let Some(path) = app.quiz_results_path() else { return save_workshop(app) };
+pub(super) fn save(app: &App, file: &mut ResultsFile) -> Result<String, String> {
+    let Some(out) = app.quiz_results_path() else { return save_workshop(app) };
     let results = QuizResults::of(app.lesson_state());
     // Starting the quiz again and paging through it must not erase the audience's answers.
-    if results.items.iter().all(|item| item.answered == 0) && path.exists() {
-        return Ok(format!("There are no new answers, so {} is unchanged.", input::shown(path)));
+    let current = file.last_write.as_ref().map_or(out, |last| &last.path);
+    if results.items.iter().all(|item| item.answered == 0) && current.exists() {
+        return Ok(format!("There are no new answers, so {} is unchanged.", input::shown(current)));
     }
-    write_atomically(path, &pretty(&results)).map_err(|error| files::problem(path, &error))?;
+
+    let path = file.write(out, pretty(&results)).map_err(|error| files::problem(out, &error))?;
+    let reason = if path == out { String::new() } else { format!(", because {} is taken", input::shown(out)) };
     let remark = if results.unfinished { " The quiz is unfinished." } else { "" };
-    Ok(format!("Saved to {}.{remark}", input::shown(path)))
+    Ok(format!("Saved to {}{reason}.{remark}", input::shown(&path)))
 }
 
 /// Writes each quiz that has unsaved answers to a new file. The message is empty if there is none.

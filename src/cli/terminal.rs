@@ -13,6 +13,7 @@ use retryscope_screen::theme::{Appearance, Theme};
 
 use super::output::{Failure, print, warn};
 use super::progress::{ONE_THREAD_PER_CORE, start_thread_pool};
+use super::quiz_results::ResultsFile;
 use super::values::LookOptions;
 use super::{challenge_progress, quick_save, quiz_results};
 
@@ -23,15 +24,16 @@ pub(super) fn runtime_with_saving(mut app: App) -> Runtime {
     if app.drawn_screen() != Screen::Levels {
         app.load_challenges_with(|| Challenges::new(Vec::new(), challenge_progress::load_or_default()));
     }
-    Runtime::new(app, save)
+    let mut results_file = ResultsFile::default();
+    Runtime::new(app, move |app, request| save(app, request, &mut results_file))
 }
 
 /// Writes the file that the TUI asks for. Returns a sentence for the screen, which is empty if there is nothing to say.
-fn save(app: &App, request: SaveRequest) -> Result<String, String> {
+fn save(app: &App, request: SaveRequest, results_file: &mut ResultsFile) -> Result<String, String> {
     let save_run_as_html = || quick_save::save_run(app.trace(), app.appearance().ascii);
     match request {
         SaveRequest::Progress => challenge_progress::save(&app.challenges().progress).map(|()| String::new()),
-        SaveRequest::Quiz => quiz_results::save(app),
+        SaveRequest::Quiz => quiz_results::save(app, results_file),
         SaveRequest::Page => save_run_as_html(),
         SaveRequest::Advice => match app.advice_to_save() {
             Some(advice) => quick_save::save_advice(&advice),
@@ -53,7 +55,7 @@ pub(super) fn run_tui(mut program: impl Program, options: &LookOptions) -> Resul
 /// Like [`run_tui`], with the walkthrough's extras, such as large headlines and the report of a saved quiz.
 pub(super) fn run_walkthrough(runtime: &mut Runtime, options: &LookOptions) -> Result<u8, Failure> {
     let status = prepare_and_run(options, |choice| runtime.run_walkthrough(choice));
-    // Ctrl-C or a signal saves an open quiz and quits at once, so no screen has shown the result of that save.
+    // Quitting saves an open quiz, so no screen may have named its file.
     match runtime.app_mut().result_of_save_at_exit() {
         // The terminal may be gone, which must not change the exit status.
         Some(Ok(saved)) => _ = print(&format!("{saved}\n")),

@@ -4,6 +4,8 @@ pub(crate) mod gate;
 mod handout;
 mod own_task;
 #[cfg(target_os = "linux")]
+mod results_file;
+#[cfg(target_os = "linux")]
 mod resume;
 pub(crate) mod seats;
 mod stepping;
@@ -70,7 +72,7 @@ impl Phone {
         let request =
             format!("{method} {path} HTTP/1.1\r\nHost: here\r\n{cookie}{headers}Content-Length: {long}\r\n\r\n{body}");
         let mut stream = TcpStream::connect(self.address).expect("a connection");
-        // Shorter than the server's idle timeout.
+        // This only turns a hang into a failure.
         stream.set_read_timeout(Some(Duration::from_secs(60))).expect("a socket");
         stream.write_all(request.as_bytes()).expect("a connection");
         let mut answer = String::new();
@@ -195,9 +197,12 @@ fn votes_are_rate_limited_per_device() {
     let mut room = room();
     room.ask(Some(asked(0)));
     let mut phone = Phone::joined(room.address());
+    let begun = Instant::now();
     let answers: Vec<u16> = (0..40).map(|n| phone.vote(0, n % 3)).collect();
+    // A device earns two more votes a second. The unit tests of the ballot check that with their own clock.
+    let allowed = 10 + 2 * usize::try_from(begun.elapsed().as_secs() + 1).unwrap();
     assert_eq!(answers[..10], [200; 10]);
-    assert!(answers.contains(&429), "{answers:?}");
+    assert!(answers.iter().filter(|status| **status != 429).count() <= allowed, "{answers:?}");
     assert_eq!(room.votes(0, 3).iter().sum::<u16>(), 1);
     // Other devices are not limited.
     assert_eq!(Phone::joined(room.address()).vote(0, 1), 200);
