@@ -22,7 +22,7 @@ function render(state) {
   if (uncountedTap && uncountedTap.sequence < (state.sequence ?? 0)) dropOvertakenTap();
   if (!state.result) wasVoteLate = false;
   // The buttons of a question stay, even if its picture changes under a finger.
-  const content = JSON.stringify(state.question === null ? state : [state.question, state.premise, state.ask, state.options, state.quiz]);
+  const content = JSON.stringify(state.question === null ? state : [state.question, state.wording, state.premise, state.ask, state.options, state.quiz]);
   if (content !== rendered) {
     rendered = content;
     markedVote = undefined;
@@ -114,7 +114,7 @@ function renderOffer({ lesson, question, room }) {
 /** @type {(question: number, state: State) => void} */
 function renderQuestion(question, { wording, ask = "", options = [], second, quiz }) {
   // After a restart, a question of the lesson may have another number, or corrected words. Its `wording` stays the same.
-  // The questions of a quiz differ only in their numbers.
+  // In another workshop it differs. The questions of a quiz differ only in their numbers.
   const words = JSON.stringify([wording, second, quiz && question]);
   if (uncountedTap?.words !== words) setUncountedTap(null);
   byId("missed").hidden = !isVoteLost || Boolean(uncountedTap);

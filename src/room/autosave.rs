@@ -37,6 +37,7 @@ use super::ending::Ending;
 use super::gate::{DeviceId, Signer};
 
 const SAVE_INTERVAL: Duration = Duration::from_millis(250);
+const _: () = assert!(SAVE_INTERVAL.as_millis() <= 500, "the docs promise that a change is saved within a second");
 
 /// The options of the command that a workshop remembers.
 #[derive(Clone, Copy, Debug)]
@@ -57,6 +58,9 @@ struct Snapshot {
     host: Checkpoint,
     #[serde(default)]
     ending: Ending,
+    /// The [ID](super::ballot::Ballot::workshop_id) that a vote must name.
+    #[serde(default)]
+    id: String,
     cookie_key: Signer,
     votes: Votes,
     /// A vote can be delayed for longer than a restart takes.
@@ -264,6 +268,7 @@ impl Saver {
         let mut snapshot = Snapshot {
             host: workshop.checkpoint.clone(),
             ending: workshop.ending,
+            id: state.ballot.workshop_id.clone(),
             cookie_key: state.signer,
             votes,
             sequences: state.ballot.all_sequences(),

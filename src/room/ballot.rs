@@ -26,8 +26,6 @@ const NO_OPTION: Rejection = (StatusCode::BAD_REQUEST, "there is no such answer"
 
 /// First-time voters per address.
 const NEW_VOTER_RATE: Rate = Rate { burst: 300, per_second: 2 };
-/// The rate limit for first-time voters per address, as (burst size, additional voters per second).
-// This is the public form of `NEW_VOTER_RATE`.
 /// Votes per device.
 const VOTE_RATE: Rate = Rate { burst: 10, per_second: 2 };
 
@@ -45,6 +43,9 @@ pub(super) type FirstWordings = BTreeMap<u32, String>;
 pub(super) struct Ballot {
     pub(super) open_question: Option<Question>,
     pub(super) first_wordings: FirstWordings,
+    /// Tells this workshop from the others whose phones have the same cookies. It is empty outside a workshop, and in one
+    /// that was saved by version 0.2.1 or earlier.
+    pub(super) workshop_id: String,
     /// The votes of each round, by its number.
     rounds: BTreeMap<u32, Round>,
     voters: HashMap<DeviceId, Voter>,
@@ -102,10 +103,11 @@ impl Round {
 
 impl Ballot {
     /// A hash of the question's words and options, by which a vote names its question. A reworded question keeps its
-    /// first hash, so that a phone can still deliver a vote from before the restart.
+    /// first hash, so that a phone can still deliver a vote from before the restart. The workshop's ID follows, so that
+    /// such a vote never counts for the same question in another workshop.
     pub(super) fn wording_of(&self, question: &Question) -> String {
         let first_wording = self.first_wordings.get(&question.number).cloned();
-        first_wording.unwrap_or_else(|| wording_hash(&question.ask, &question.options))
+        first_wording.unwrap_or_else(|| wording_hash(&question.ask, &question.options)) + &self.workshop_id
     }
 
     /// Records a vote, replacing the device's earlier one. A vote that a later one has overtaken is refused.
@@ -232,12 +234,29 @@ mod tests {
     use super::*;
     use crate::room::gate::Signer;
 
+    fn open_ballot() -> Ballot {
+        let options = ["one", "two"].map(str::to_owned).to_vec();
+        let question = Question { number: 0, ask: "?".to_owned(), options, is_second: false };
+        Ballot { open_question: Some(question), ..Ballot::default() }
+    }
+
+    #[test]
+    fn a_device_has_ten_votes_at_once_and_then_two_a_second() {
+        let mut ballot = open_ballot();
+        let begun = Instant::now();
+        let mut accepted_votes = |device, second| {
+            let now = begun + Duration::from_secs(second);
+            (0..40).filter(|_| ballot.vote(device, [192, 0, 2, 1].into(), &Vote::default(), now).is_ok()).count()
+        };
+
+        assert_eq!([0, 0, 1, 60].map(|second| accepted_votes(1, second)), [10, 0, 2, 10]);
+        assert_eq!(accepted_votes(2, 60), 10, "another device is not made to wait");
+    }
+
     /// An audience behind one NAT can vote at once. A laptop that discards its cookies gets no more than that.
     #[test]
     fn new_voters_from_one_address_are_rate_limited_after_a_burst() {
-        let mut ballot = Ballot::default();
-        let options = ["one", "two"].map(str::to_owned).to_vec();
-        ballot.open_question = Some(Question { number: 0, ask: "?".to_owned(), options, is_second: false });
+        let mut ballot = open_ballot();
         let hall = IpAddr::from([192, 0, 2, 1]);
         let other = IpAddr::from([192, 0, 2, 2]);
         let begun = Instant::now();

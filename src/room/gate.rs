@@ -116,7 +116,7 @@ impl Signer {
     }
 }
 
-fn random_u64() -> u64 {
+pub(super) fn random_u64() -> u64 {
     getrandom::u64().expect("the operating system provides random numbers")
 }
 

@@ -79,6 +79,17 @@ async function warningInQuiz() {
     await page.waitForSelector('#slow');
     const [warning, situation] = await Promise.all(['#slow', '#premise > p'].map((part) => page.locator(part).boundingBox()));
     check('in a quiz, the warning is above the situation and its options', warning.y >= 0 && warning.y + warning.height <= situation.y, { warning, situation });
+
+    for (const [width, height] of [[320, 568], [320, 482], [390, 664], [568, 320]]) {
+      await page.setViewportSize({ width, height });
+      const found = await page.evaluate(() => {
+        scrollTo(0, document.body.scrollHeight);
+        const { top, bottom } = document.getElementById('slow').getBoundingClientRect();
+        const options = [...document.querySelectorAll('#options button')].map((option) => option.getBoundingClientRect());
+        return { scrollY, top, bottom, coversOption: options.some((option) => option.top < bottom && option.bottom > top) };
+      });
+      check(`at the end of the question at ${width}x${height}, the warning is in view and covers no option`, found.top >= 0 && found.bottom <= height && !found.coversOption, found);
+    }
   } finally {
     await page.context().close();
     await host.end();

@@ -244,6 +244,46 @@ export async function restart() {
   }
 }
 
+/** The workshop after one that has ended knows its phones, but takes no tap that was meant for the earlier one. */
+export async function nextWorkshop() {
+  const lesson = `--lesson "${oneQuestion('How many?')}"`;
+  let host = await present(lesson);
+  const { port } = new URL(host.address);
+  const page = await phone(host.address, { losesHost: true, missesVote: true });
+  const other = await voter(host.address);
+  const countedVote = () => page.evaluate(async () => (await (await fetch('/question')).json()).mine);
+  const untilAsked = async (number) => { while ((await other.ask()).quiz?.number !== number) await sleep(100); };
+  try {
+    host.press(menu('quiz after'));
+    await page.getByText('Question 1 of 6').waitFor();
+    const [cookie] = await page.context().cookies();
+    await page.context().setOffline(true);
+    await page.locator('#options button').nth(2).tap();
+    for (let number = 1; number <= 6; number += 1) {
+      await untilAsked(number);
+      await other.vote((await other.ask()).question, 0);
+      await pauseBeforeKey();
+      host.press(RIGHT);
+    }
+    await pauseBeforeKey();
+    host.press(`${RIGHT}${END}${CTRL_S}`);
+    await host.end();
+
+    host = await present(lesson, port);
+    host.press(menu('quiz after'));
+    await untilAsked(1);
+    await page.context().setOffline(false);
+    await page.waitForSelector('#missed');
+    same('the tap for the earlier workshop does not count', await countedVote(), null);
+    await vote(page, 1);
+    same('a new tap on the same question does', await countedVote(), 1);
+    same('the phone has kept its cookie', (await page.context().cookies())[0].value, cookie.value);
+  } finally {
+    await page.context().close();
+    await host.end();
+  }
+}
+
 /** A corrected question keeps its votes, and takes the one that a phone was still sending, even on another page. */
 export async function correction() {
   const lesson = `--lesson "${oneQuestion('How mnay?')}"`;

@@ -88,22 +88,31 @@ impl Folder {
         StateFile { path: self.path.join(format!("{}-{}.json", self.port, lesson.questions_hash)) }
     }
 
-    /// This port's files, except those that [`StateFile::set_aside`] has renamed.
+    /// This port's files from which a workshop may resume.
     pub(super) fn files(&self) -> Vec<StateFile> {
+        self.files_with(|extension| extension == "json")
+    }
+
+    /// This port's files that [`StateFile::set_aside`] has renamed.
+    pub(super) fn files_set_aside(&self) -> Vec<StateFile> {
+        self.files_with(|extension| extension.starts_with("set-aside"))
+    }
+
+    fn files_with(&self, is_wanted_extension: fn(&str) -> bool) -> Vec<StateFile> {
         let Ok(entries) = fs::read_dir(&self.path) else { return Vec::new() };
-        let paths = entries.flatten().map(|entry| entry.path());
-        paths.filter(|path| port_of(path) == Some(self.port)).map(|path| StateFile { path }).collect()
+        let is_wanted = |path: &PathBuf| {
+            port_and_extension(path)
+                .is_some_and(|(port, extension)| port == self.port && is_wanted_extension(extension))
+        };
+        entries.flatten().map(|entry| entry.path()).filter(is_wanted).map(|path| StateFile { path }).collect()
     }
 }
 
-/// `None` unless the file's name is `PORT.json` or `PORT-ID.json`.
-fn port_of(file: &Path) -> Option<u16> {
-    // Splitting at the first dot excludes `NAME.set-aside.json`.
+/// `None` unless the file's name is `PORT.EXTENSION` or `PORT-ID.EXTENSION`. The extension starts at the first dot, as in
+/// `set-aside.json`.
+fn port_and_extension(file: &Path) -> Option<(u16, &str)> {
     let (stem, extension) = file.file_name()?.to_str()?.split_once('.')?;
-    if extension != "json" {
-        return None;
-    }
-    stem.split('-').next()?.parse().ok()
+    Some((stem.split('-').next()?.parse().ok()?, extension))
 }
 
 #[derive(Clone, PartialEq, Eq)]

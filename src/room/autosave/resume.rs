@@ -30,7 +30,7 @@ use super::first_format;
 use super::lesson::{LessonMatch, LessonOutline, SavedLesson, matches_by_order};
 use crate::room::Room;
 use crate::room::ballot::{FirstWordings, Votes};
-use crate::room::gate::Signer;
+use crate::room::gate::random_u64;
 
 const ENDED_NOTICE: &str =
     "The room has started afresh, because the last workshop ended with its second quiz, and was set aside.";
@@ -57,8 +57,7 @@ struct Candidate<'a> {
 
 struct FolderContents<'a> {
     candidates: Vec<Candidate<'a>>,
-    /// The key with which a saved workshop of another lesson signed its phones' cookies, if there is such a workshop.
-    cookie_key_of_other_lesson: Option<Signer>,
+    other_lessons: Vec<SavedWorkshop>,
 }
 
 /// A saved workshop's votes or position do not fit its lesson.
@@ -77,15 +76,10 @@ pub(super) fn resume_best(
 ) -> FilesAtStart {
     let mut notice = JoinNotice::default();
     let open_lesson = app.lesson_state().clone();
-    let FolderContents { mut candidates, cookie_key_of_other_lesson } =
+    let FolderContents { mut candidates, other_lessons } =
         read_folder(folder, &open_lesson, lesson, &mut notice.sentences);
-
-    // A phone's votes are saved under its ID, which the phone keeps in a signed cookie. With a new signing key, every
-    // phone would get a new ID, and lose its votes in the other lesson's workshop. So start with that workshop's key.
-    // A workshop that resumes below takes priority, and brings its own key.
-    if let Some(key) = cookie_key_of_other_lesson {
-        room.state.lock().signer = key;
-    }
+    // A workshop that resumes below brings its own ID and key.
+    prepare_fresh_room(room, folder, other_lessons);
 
     // The best match comes first. In a tie, the newer file format wins.
     candidates.sort_by_key(|one| Reverse((one.lesson_match, one.saved.saved_at, one.saved.version)));
@@ -127,6 +121,21 @@ pub(super) fn resume_best(
     notice.sentences.splice(..0, outcome);
     app.set_join_notice(notice);
     files
+}
+
+/// Gives the room a new ID, but the cookie key of the port's latest workshop, which may have ended.
+///
+/// A phone's votes are saved under its ID, which the phone keeps in a signed cookie. With a new key, every phone would
+/// get a new ID, and would be a stranger if the host resumed that workshop later.
+fn prepare_fresh_room(room: &Room, folder: &Folder, other_lessons: Vec<SavedWorkshop>) {
+    let set_aside = folder.files_set_aside().into_iter().filter_map(|file| file.read().ok());
+    let latest = set_aside.chain(other_lessons).max_by_key(|saved| saved.saved_at);
+
+    let mut state = room.state.lock();
+    state.ballot.workshop_id = format!("{:016x}", random_u64());
+    if let Some(latest) = latest {
+        state.signer = latest.state.cookie_key;
+    }
 }
 
 /// If the edit has dropped a question, sets a copy of the file aside, and returns the words that say so.
@@ -180,7 +189,7 @@ fn read_folder<'a>(
     outline: &LessonOutline,
     notices: &mut Vec<String>,
 ) -> FolderContents<'a> {
-    let mut cookie_key_of_other_lesson = None;
+    let mut other_lessons = Vec::new();
     let mut candidates = Vec::new();
     for file in folder.files() {
         match file.read() {
@@ -188,8 +197,8 @@ fn read_folder<'a>(
                 if let Some((lesson_match, edit)) = compare(&saved, lesson, outline) {
                     candidates.push(Candidate { file, saved, lesson_match, edit });
                 } else {
-                    cookie_key_of_other_lesson = Some(saved.state.cookie_key);
                     notices.push(other_lesson_notice(&saved.lesson, outline));
+                    other_lessons.push(saved);
                 }
             }
             Err(reason) => {
@@ -198,7 +207,7 @@ fn read_folder<'a>(
             }
         }
     }
-    FolderContents { candidates, cookie_key_of_other_lesson }
+    FolderContents { candidates, other_lessons }
 }
 
 /// `None` if `saved` is from another lesson.
@@ -241,6 +250,7 @@ fn restore(candidate: &Candidate<'_>, room: &Room, app: &mut App) -> Result<(), 
     }
 
     room.state.lock().signer = snapshot.cookie_key;
+    room.state.lock().ballot.workshop_id.clone_from(&snapshot.id);
     room.state.lock().ballot.first_wordings = first_wordings(candidate);
     room.update_workshop(|workshop| {
         // The file of an earlier version has no ending, although its second quiz may be at its end.

@@ -146,12 +146,15 @@ impl Screen {
 /// The words in the first row of an area.
 fn text_in(picture: &Picture, area: Rect) -> String {
     let mut text = String::new();
-    let mut column = 0;
-    for (symbol, width, _) in picture.row(area.y) {
-        if (area.left()..area.right()).contains(&column) {
-            text.push_str(symbol);
+    for row in area.top()..area.bottom() {
+        let mut column = 0;
+        for (symbol, width, _) in picture.row(row) {
+            if (area.left()..area.right()).contains(&column) {
+                text.push_str(symbol);
+            }
+            column += width;
         }
-        column += width;
+        text.push(' ');
     }
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }

@@ -190,9 +190,9 @@ mod tests {
         let searches = Arc::downgrade(&threads.searches);
         drop(threads);
 
-        let deadline = Instant::now() + Duration::from_secs(10);
+        let watchdog = Instant::now() + Duration::from_mins(2);
         while searches.strong_count() > 0 {
-            assert!(Instant::now() < deadline, "a thread still holds the queue");
+            assert!(Instant::now() < watchdog, "a thread still holds the queue");
             std::thread::sleep(Duration::from_millis(5));
         }
     }

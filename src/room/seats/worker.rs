@@ -229,9 +229,11 @@ mod tests {
     use super::*;
 
     /// Opens or reloads the page of a device, and returns whether it got a frame.
-    fn load(worker: &mut WorkerState, device: u128) -> bool {
+    fn load(worker: &mut WorkerState, device: u128, clock: &mut Instant) -> bool {
+        // The registry limits a seat's share of the worker's time, so leave enough of it for any machine.
+        *clock += Duration::from_hours(1);
         let turn = Turn::parse(br#"{"size": [80, 24]}"#).unwrap();
-        let ticket = worker.registry.lock().admit(device, Ipv4Addr::LOCALHOST.into(), turn.purpose(), Instant::now());
+        let ticket = worker.registry.lock().admit(device, Ipv4Addr::LOCALHOST.into(), turn.purpose(), *clock);
         let (reply_to, mut replied) = oneshot::channel();
         worker.answer(Request { ticket: ticket.unwrap(), turn, reply_to });
         replied.try_recv().is_ok()
@@ -242,13 +244,14 @@ mod tests {
         let template = SeatTemplate::new(&Challenges::default());
         let mut worker =
             WorkerState { template, registry: Arc::default(), searches: Arc::default(), sessions: HashMap::new() };
-        assert!(load(&mut worker, 1) && load(&mut worker, 2));
+        let clock = &mut Instant::now();
+        assert!(load(&mut worker, 1, clock) && load(&mut worker, 2, clock));
 
         // Device 1 has seat 1. Make that seat panic, by letting the number of its next frame overflow.
         worker.sessions.get_mut(&1).unwrap().frame_number = u64::MAX;
-        assert!(!load(&mut worker, 1) && load(&mut worker, 2));
-        assert_eq!(worker.registry.lock().standings(Instant::now()).len(), 1);
+        assert!(!load(&mut worker, 1, clock) && load(&mut worker, 2, clock));
+        assert_eq!(worker.registry.lock().standings(*clock).len(), 1);
         assert!(worker.registry.lock().take_panic_message().unwrap().contains("overflow"));
-        assert!(load(&mut worker, 1), "its owner can take a new seat");
+        assert!(load(&mut worker, 1, clock), "its owner can take a new seat");
     }
 }

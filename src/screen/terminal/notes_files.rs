@@ -185,15 +185,21 @@ mod tests {
     fn a_running_timer_includes_the_time_since_the_last_update() {
         let folder = folder("timer");
         let mut presenter = Presenter::register(folder.clone()).unwrap();
-        for (published, expected) in [(0, 0..1), (5, 605..665)] {
-            presenter
-                .publish(Publication { notes: PresenterNotes { talked_s: published, ..notes("note") }, slot: None })
-                .unwrap();
+        let written_at = std::time::SystemTime::now() - std::time::Duration::from_secs(600);
+        let mut timer_after_publishing = |talked_s| {
+            presenter.publish(Publication { notes: PresenterNotes { talked_s, ..notes("note") }, slot: None }).unwrap();
             let file = File::options().write(true).open(folder.file(presenter.number, "json")).unwrap();
-            file.set_modified(std::time::SystemTime::now() - std::time::Duration::from_secs(600)).unwrap();
+            file.set_modified(written_at).unwrap();
             drop(file);
-            assert!(expected.contains(&folder.latest_notes().unwrap().talked_s));
-        }
+            folder.latest_notes().unwrap().talked_s
+        };
+
+        let [stopped, running] = [0, 5].map(&mut timer_after_publishing);
+
+        // A file system may round the time down to two seconds.
+        let age_max = written_at.elapsed().unwrap().as_secs() + 2;
+        assert_eq!(stopped, 0);
+        assert!((605..=5 + age_max).contains(&running), "{running}");
         drop(presenter);
         fs::remove_dir_all(folder.0).unwrap();
     }

@@ -24,8 +24,8 @@ use super::seats::Browser;
 use crate::support::effort;
 use crate::terminal::session::{CTRL_C, CTRL_S, Session, TIMEOUT, assert_exits};
 
-/// Longer than the time for which a new question refuses the forward keys.
-const PAUSE_ON_NEW_QUESTION: Duration = Duration::from_millis(700);
+/// After at least this long, a new question takes the forward keys, and a repeated key confirms its prompt.
+const PAUSE: Duration = Duration::from_millis(700);
 const QUIZ_BEFORE: &str = "m\x1b[H\r";
 const LEVELS: &str = "m\x1b[H\x1b[B\x1b[B\r";
 const QUIZ_AFTER: &str = "m\x1b[H\x1b[B\x1b[B\x1b[B\r";
@@ -79,7 +79,7 @@ impl Host {
     fn press(&mut self, keys: &str) {
         // A new question refuses the forward keys.
         if keys == FORWARD && self.session.title_bar().contains(" Question ") {
-            thread::sleep(PAUSE_ON_NEW_QUESTION);
+            thread::sleep(PAUSE);
         }
         self.session.send(keys.as_bytes());
     }
@@ -163,28 +163,41 @@ fn round_of(state: &Value) -> u32 {
     state["question"].as_u64().unwrap().try_into().unwrap()
 }
 
-/// The acknowledged votes of one phone on one question, oldest first.
-type History = Vec<(Instant, u64)>;
+/// The vote for the first option of the open question, as a phone sends it.
+fn first_option(phone: &mut Phone) -> Value {
+    let asked = state(phone);
+    json!({ "question": asked["question"], "wording": asked["wording"], "option": 0 })
+}
 
-/// Checks that the room has the phone's last vote from a second before the kill, or a later one. That vote then is the
-/// whole history.
-fn settle(history: &mut History, kept: Option<u64>, killed: Instant) {
-    let due = history.iter().rposition(|(at, _)| killed.saturating_duration_since(*at) >= Duration::from_secs(1));
+fn send(phone: &mut Phone, vote: &Value) -> u16 {
+    phone.ask("POST", "/vote", "Content-Type: application/json\r\n", &vote.to_string()).status
+}
+
+/// The sequence numbers and the options of one phone's acknowledged votes on one question, oldest first.
+type History = Vec<(u64, u64)>;
+
+/// Checks that the room has the phone's last vote up to the one that was seen on disk, or a later one. That vote then is
+/// the whole history.
+fn settle(history: &mut History, kept: Option<u64>, saved_sequence: u64) {
+    let due = history.iter().rposition(|(sequence, _)| *sequence <= saved_sequence);
     let is_allowed = match kept {
         Some(kept) => history[due.unwrap_or(0)..].iter().any(|(_, option)| *option == kept),
         None => due.is_none(),
     };
-    assert!(is_allowed, "{kept:?} of {history:?}, killed at {killed:?}");
+    assert!(is_allowed, "{kept:?} of {history:?}, saved up to {saved_sequence}");
     history.retain(|(_, option)| Some(*option) == kept);
 }
 
 #[test]
-fn a_kill_at_a_seeded_moment_loses_no_vote_of_a_second_earlier_and_counts_none_twice() {
+fn every_vote_is_saved_by_itself_and_a_kill_at_a_seeded_moment_loses_no_saved_vote_and_counts_none_twice() {
     for seed in 0..effort::count(10_u8) {
         let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[seed; 32]);
         let mut host = Host::new(&format!("kill-{seed}"));
         let mut phones: Vec<Phone> = (0..5).map(|_| Phone::joined(host.address)).collect();
         let mut histories: HashMap<(usize, usize), History> = HashMap::new();
+        // No other number in the file is this large.
+        let mut sequence = 7_000_000_000_000;
+        let mut saved_sequence = 0;
         host.turn_to(QUIZ_BEFORE, 1);
 
         for reached in effort::sampled([2, 4, 6], 3) {
@@ -192,21 +205,29 @@ fn a_kill_at_a_seeded_moment_loses_no_vote_of_a_second_earlier_and_counts_none_t
                 if question > 1 {
                     host.turn_to(FORWARD, question);
                 }
-                for _ in 0..random.random_range(6..14) {
+                let vote_count = random.random_range(6..14);
+                let awaited_vote = random.random_range(0..vote_count);
+                for vote in 0..vote_count {
                     let (index, option) = (random.random_range(0..phones.len()), random.random_range(0..4));
                     let round = round_of(&state(&mut phones[index]));
-                    if phones[index].vote(round, option) == 200 {
-                        histories.entry((question, index)).or_default().push((Instant::now(), option as u64));
+                    sequence += 1;
+                    while phones[index].vote_in_sequence(round, option, sequence) == 429 {
+                        thread::sleep(Duration::from_millis(200));
                     }
-                    thread::sleep(Duration::from_millis(random.random_range(0..400)));
+                    histories.entry((question, index)).or_default().push((sequence, option as u64));
+                    if vote == awaited_vote {
+                        host.wait_until_saved(|text| text.contains(&format!(":{sequence}")));
+                        saved_sequence = sequence;
+                    }
+                    // The pauses only vary the moment of the kill between two saves.
+                    thread::sleep(Duration::from_millis(random.random_range(0..100)));
                 }
             }
-            let killed = Instant::now();
             host.end_by(Signal::KILL);
 
             host.start_again();
             host.wait_for("has resumed.");
-            // The last page turn may be less than a second old, so the quiz is walked from its start.
+            // The last page turn may not have been saved, so the quiz is walked from its start.
             host.turn_to(&format!("{FORWARD}{}", BACK.repeat(reached)), 1);
             for question in 1..=reached {
                 if question > 1 {
@@ -215,7 +236,7 @@ fn a_kill_at_a_seeded_moment_loses_no_vote_of_a_second_earlier_and_counts_none_t
                 let mut voted = 0;
                 for (index, phone) in phones.iter_mut().enumerate() {
                     let kept = state(phone)["mine"].as_u64();
-                    settle(histories.entry((question, index)).or_default(), kept, killed);
+                    settle(histories.entry((question, index)).or_default(), kept, saved_sequence);
                     voted += usize::from(kept.is_some());
                 }
                 assert!(host.session.screen().contains(&format!(" {voted} voted")), "{}", host.session.screen());

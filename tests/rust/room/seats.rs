@@ -31,8 +31,15 @@ impl Browser {
         json!({ "count": self.reply["count"], "frame": self.reply["frame"], "size": [80, 24], "inputs": inputs })
     }
 
+    /// After a slow turn, a seat has used up its share of the server's time. The page then sends the next turn again.
     fn post(&mut self, turn: &Value) -> Response {
-        self.phone.ask("POST", "/seat", JSON, &turn.to_string())
+        loop {
+            let response = self.phone.ask("POST", "/seat", JSON, &turn.to_string());
+            if response.status != 429 {
+                return response;
+            }
+            std::thread::sleep(Duration::from_millis(100));
+        }
     }
 
     /// Sends a turn, and returns its status.

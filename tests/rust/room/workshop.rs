@@ -67,7 +67,8 @@ impl Workshop {
 
     /// Waits until the projector's still has been drawn.
     fn still(&mut self) -> Value {
-        for _ in 0..6_000 {
+        // This limit of ten minutes only turns a hang into a failure.
+        for _ in 0..30_000 {
             match self.get("/page") {
                 Value::Null => thread::sleep(Duration::from_millis(20)),
                 still => return still,

@@ -121,7 +121,7 @@ impl LessonEdit<'_> {
     /// The host's position in the edited lesson. `None` if `saved` does not fit the lesson before the edit.
     pub fn moved_checkpoint(&self, saved: &Checkpoint) -> Option<Checkpoint> {
         let mut lesson = saved.lesson.with_matched_polls(&self.matches, self.lesson)?;
-        if self.has_moved_pages() {
+        if self.may_have_moved(saved.lesson.page) {
             // If pages after the landmark were deleted, the page may be too far on. Stop at the first question whose
             // answer is still hidden, or at the end of the *main* lesson, before the optional chapters.
             let last_main_page = self.lesson.main_page_count() - 1;
@@ -135,13 +135,19 @@ impl LessonEdit<'_> {
         Some(Checkpoint { lesson, ..saved.clone() })
     }
 
-    /// A question that is only reworded moves no page.
-    fn has_moved_pages(&self) -> bool {
+    /// A question that is only reworded moves no page. If every question is where it was, the pages that were added or
+    /// removed come after the last answer, as a new prepared answer does. They move no page up to that answer.
+    fn may_have_moved(&self, old_page: usize) -> bool {
         let has_reordered_questions =
             self.matches.iter().enumerate().any(|(old, new)| new.is_some_and(|new| new != old));
-        self.old_beat_count != Some(self.lesson.lesson.beats.len())
-            || self.old_beats != QuestionBeats::of(self.lesson)
-            || has_reordered_questions
+        if has_reordered_questions || self.old_beats != QuestionBeats::of(self.lesson) {
+            return true;
+        }
+
+        let Some(old_beat_count) = self.old_beat_count else { return true };
+        let keeps_every_question = self.matches.iter().all(Option::is_some);
+        let is_up_to_last_answer = self.old_beats.pages().last().is_some_and(|question| old_page <= question + 1);
+        old_beat_count != self.lesson.lesson.beats.len() && !(keeps_every_question && is_up_to_last_answer)
     }
 
     /// A page moves as far as its landmark, the last unchanged question up to it. If that question has moved from page

@@ -4,7 +4,6 @@ mod lessons;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::time::Duration;
 use std::{fs, thread};
 
 use lessons::{Beat, Lesson, Page};
@@ -15,7 +14,10 @@ use retryscope_screen::lesson::workshop::Checkpoint;
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
-use super::{BACK, Browser, END, FORWARD, Host, LEVELS, Phone, QUIZ_AFTER, QUIZ_BEFORE, round_of, state};
+use super::{
+    BACK, Browser, END, FORWARD, Host, LEVELS, PAUSE, Phone, QUIZ_AFTER, QUIZ_BEFORE, first_option, round_of, send,
+    state,
+};
 use crate::support::{effort, folders};
 use crate::terminal::session::wait_for;
 
@@ -55,7 +57,7 @@ impl Workshop {
             while open_page < page {
                 if matches!(lesson.pages()[open_page], Page::Question(_)) {
                     // A new question refuses the forward keys.
-                    thread::sleep(Duration::from_millis(800));
+                    thread::sleep(PAUSE);
                 }
                 host.press(FORWARD);
                 open_page += 1;
@@ -448,16 +450,6 @@ fn twins_with_the_same_run_keep_their_votes_only_until_a_question_is_edited() {
     workshop.start_with(&first);
     workshop.host.wait_for("2 votes on 2 questions");
     assert_eq!(workshop.votes_on_phone(), Votes::new());
-}
-
-/// The vote for the first option of the open question, as a phone sends it.
-fn first_option(phone: &mut Phone) -> Value {
-    let asked = state(phone);
-    json!({ "question": asked["question"], "wording": asked["wording"], "option": 0 })
-}
-
-fn send(phone: &mut Phone, vote: &Value) -> u16 {
-    phone.ask("POST", "/vote", "Content-Type: application/json\r\n", &vote.to_string()).status
 }
 
 #[test]

@@ -5,7 +5,10 @@ use std::{fs, thread};
 use rustix::process::Signal;
 use serde_json::Value;
 
-use super::{BACK, Browser, END, FORWARD, Host, LEVELS, PAUSE_ON_NEW_QUESTION, Phone, QUIZ_AFTER, round_of, state};
+use super::{
+    BACK, Browser, END, FORWARD, Host, LEVELS, OWN_LESSON, PAUSE, Phone, QUIZ_AFTER, QUIZ_BEFORE, first_option,
+    round_of, saved_ago, send, state,
+};
 use crate::support::{data, folders};
 use crate::terminal::session::{CTRL_C, CTRL_S};
 
@@ -119,7 +122,7 @@ fn earlier_levels_and_hands_and_a_game_that_is_not_won_let_the_next_group_start_
     host.press("1+");
     host.wait_for("1 voted;");
     // While the question is open, the levels would ask for a confirmation.
-    thread::sleep(PAUSE_ON_NEW_QUESTION);
+    thread::sleep(PAUSE);
     host.press(FORWARD);
     host.wait_for("3/7");
     open_levels(&mut host, &mut player);
@@ -147,6 +150,7 @@ fn a_second_quiz_that_is_cleared_and_taken_again_ends_the_workshop() {
     host.wait_for("Saved");
     host.press(HOME);
     host.wait_for("Home again");
+    thread::sleep(PAUSE);
     host.turn_to(HOME, 1);
     finish_second_quiz(&mut host, &mut player.phone);
 
@@ -165,7 +169,7 @@ fn save_and_quit(host: &mut Host) -> String {
     host.wait_for("Press q again");
     let prompt = host.session.screen();
 
-    thread::sleep(PAUSE_ON_NEW_QUESTION);
+    thread::sleep(PAUSE);
     host.session.send(b"q");
     host.session.assert_exit(0);
     prompt
@@ -212,13 +216,68 @@ fn a_workshop_that_has_ended_says_so_and_resumes_from_the_file_that_was_set_asid
     let prompt = save_and_quit(&mut host);
     host.start_again();
     host.wait_for(AFRESH);
-    host.end_by(Signal::TERM);
-    let files = folders::entries(host.home.join("retryscope/rooms"));
-    let copy = files.iter().filter_map(|file| file.to_str()).find(|name| name.ends_with(".set-aside.json")).unwrap();
-    fs::rename(copy, copy.replace(".set-aside", "")).unwrap();
-    host.start_again();
+    // The phone's page is still open. It would get a new cookie if the room refused this one.
+    let in_fresh_room = state(&mut player.phone);
+    resume_file_that_was_set_aside(&mut host);
 
     assert!(prompt.contains(QUITTING_ENDS), "{prompt}");
-    host.wait_for(RESUMED);
+    assert_eq!(in_fresh_room["scores"], Value::Null);
     assert_eq!(state(&mut player.phone)["scores"], scores);
+}
+
+fn resume_file_that_was_set_aside(host: &mut Host) {
+    host.end_by(Signal::TERM);
+    let copy = file_that_was_set_aside(host);
+    fs::rename(&copy, copy.replace(".set-aside", "")).unwrap();
+    host.start_again();
+    host.wait_for(RESUMED);
+}
+
+fn file_that_was_set_aside(host: &Host) -> String {
+    let files = folders::entries(host.home.join("retryscope/rooms"));
+    let mut names = files.iter().filter_map(|file| file.to_str());
+    names.find(|name| name.ends_with(".set-aside.json")).unwrap().to_owned()
+}
+
+#[test]
+fn the_next_workshop_knows_the_phones_but_has_none_of_their_votes_seats_or_unsent_taps() {
+    let (mut host, mut player) = workshop("next-group");
+    host.turn_to(QUIZ_BEFORE, 1);
+    let unsent_tap = first_option(&mut player.phone);
+    assert_eq!(player.phone.vote(round_of(&unsent_tap), 2), 200);
+    open_levels(&mut host, &mut player);
+    player.keys(WIN_FIRST_LEVEL);
+    finish_second_quiz(&mut host, &mut player.phone);
+
+    interrupt_and_start_again(&mut host);
+    host.turn_to(QUIZ_BEFORE, 1);
+
+    assert_eq!(send(&mut player.phone, &unsent_tap), 409);
+    let fresh = state(&mut player.phone);
+    assert!(fresh["mine"].is_null() && fresh["room"]["hasSeats"] == false, "{fresh}");
+    let new_tap = first_option(&mut player.phone);
+    assert_eq!(send(&mut player.phone, &new_tap), 200);
+
+    resume_file_that_was_set_aside(&mut host);
+    host.turn_to(QUIZ_BEFORE, 1);
+    assert_eq!(state(&mut player.phone)["mine"], 2);
+    assert_eq!([new_tap, unsent_tap].map(|tap| send(&mut player.phone, &tap)), [409, 200]);
+}
+
+#[test]
+fn a_fresh_room_takes_the_cookies_of_an_ended_workshop_of_any_lesson_for_twelve_hours() {
+    let (mut host, mut player) = workshop("cookie-age");
+    finish_second_quiz(&mut host, &mut player.phone);
+    host.session.send(CTRL_C);
+    host.session.assert_exit(130);
+    let file = file_that_was_set_aside(&host);
+    let saved = fs::read_to_string(&file).unwrap();
+
+    for (hours, status) in [(11, 200), (13, 403)] {
+        fs::write(&file, saved_ago(&saved, hours * 3_600)).unwrap();
+        host.start_with(&[OWN_LESSON, &["--short"]].concat());
+
+        assert_eq!(player.phone.ask("GET", "/question", "", "").status, status, "{hours} h");
+        host.end_by(Signal::KILL);
+    }
 }

@@ -1,12 +1,12 @@
 //! Generated sequences of starts, options, votes, quits and kills, compared with a plain account of the votes and of
 //! the group that cast them.
 
-use std::time::Duration;
-use std::{fs, thread};
+use std::fs;
 
 use proptest::prelude::RngExt as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
 use rustix::process::Signal;
+use serde_json::Value;
 
 use super::{FORWARD, Host, Phone, QUIZ_AFTER, QUIZ_BEFORE, round_of, state};
 use crate::support::{data, effort};
@@ -115,16 +115,13 @@ impl Quit {
     }
 }
 
+/// A kill loses the changes that have not reached the disk, so the caller waits for those that matter.
 fn restart(host: &mut Host, quit: Quit, command: &[&str]) {
     match quit {
         Quit::Key => host.press("qq"),
         Quit::CtrlC => host.session.send(CTRL_C),
         Quit::ClosedTerminal => host.session.signal(Signal::HUP),
-        Quit::Kill => {
-            // A room saves each change within a second.
-            thread::sleep(Duration::from_secs(1));
-            host.session.signal(Signal::KILL);
-        }
+        Quit::Kill => host.session.signal(Signal::KILL),
     }
     assert_exits(host.session.program);
     host.start_with(command);
@@ -149,6 +146,15 @@ fn start_afresh(host: &mut Host) {
     host.wait_for("has started afresh.");
 }
 
+/// `page` counts the pages of the second quiz's review, and is `None` on the results before it.
+fn wait_until_second_quiz_is_saved_at(host: &Host, page: Option<usize>) {
+    host.wait_until_saved(|text| {
+        let saved: Value = serde_json::from_str(text).unwrap();
+        let quiz = &saved["state"]["host"]["quizzes"][1];
+        !quiz["saved"].is_null() && page.is_none_or(|page| quiz["showsAnswers"] == true && quiz["page"] == page)
+    });
+}
+
 #[test]
 fn a_workshop_ends_only_if_the_host_quits_after_its_last_answer() {
     for (seed, last_quit) in effort::sampled((0..).zip(Quit::ALL), 4) {
@@ -158,13 +164,22 @@ fn a_workshop_ends_only_if_the_host_quits_after_its_last_answer() {
         host.session.send(CTRL_S);
         host.wait_for("Saved");
 
-        for next_page in (1..=6).map(|number| format!("Answer {number}/6")).chain(["right before,".to_owned()]) {
+        let mut page = None;
+        let next_pages = (1..=6).map(|number| format!("Answer {number}/6")).chain(["right before,".to_owned()]);
+        for (next_page, index) in next_pages.zip(1..) {
             let quit = if random.random() { last_quit } else { Quit::random(&mut random) };
+            if quit == Quit::Kill {
+                wait_until_second_quiz_is_saved_at(&host, page);
+            }
             restart(&mut host, quit, COMMANDS[0]);
             host.wait_for("has resumed. the second quiz,");
             // The first press closes the join screen.
             host.press(&FORWARD.repeat(2));
             host.wait_for(&next_page);
+            page = Some(index);
+        }
+        if last_quit == Quit::Kill {
+            wait_until_second_quiz_is_saved_at(&host, page);
         }
         restart(&mut host, last_quit, COMMANDS[0]);
 
@@ -192,7 +207,13 @@ fn no_restart_brings_back_the_quiz_from_before_a_fresh_start() {
             if random.random() {
                 host.turn_to(QUIZ_AFTER, 1);
             }
-            restart(&mut host, Quit::random(&mut random), COMMANDS[random.random_range(0..COMMANDS.len())]);
+            let quit = Quit::random(&mut random);
+            if quit == Quit::Kill {
+                wait_for("the fresh start", || host.home.join("retryscope/fresh-start").exists());
+                let has_first_quiz = |text: String| text.contains(r#""quizzes":[{"#);
+                wait_for("the old state to go", || !fs::read_to_string(host.state_file()).is_ok_and(has_first_quiz));
+            }
+            restart(&mut host, quit, COMMANDS[random.random_range(0..COMMANDS.len())]);
         }
 
         assert!(!is_second_quiz_compared(&mut host), "seed {seed}");

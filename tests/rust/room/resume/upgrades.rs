@@ -1,7 +1,7 @@
 //! A workshop resumes although the program or the lesson's file has changed.
 //!
 //! 6a7b9910 saved the first format, 8bba9724 and 4dd6dff7 the second, and 5bb2a00f the third, which 563d978f and
-//! a3f025d90 extended. In the workshop of 8bba9724, three phones have voted on the whole first quiz, the lesson's first question and half of
+//! a3f025d90 extended. 53ded694e saved it too. In the workshop of 8bba9724, three phones have voted on the whole first quiz, the lesson's first question and half of
 //! the second quiz. Ctrl-C then saved the two files of results. In the others, they have voted on the first question of
 //! the first quiz, and on every question of the lesson up to the open page.
 
@@ -140,6 +140,30 @@ fn a_workshop_of_5bb2a00f_resumes_on_every_page_with_its_votes() {
         assert_eq!(resaved["state"]["host"]["lesson"]["isLocked"], true, "page {page}");
         assert_eq!(resaved["state"]["votes"], saved["state"]["votes"], "page {page}");
     }
+}
+
+/// The lesson has gained a prepared answer since. In this workshop, the host has jumped from the first answer to the
+/// summary, and has opened a prepared answer there. So three questions are still unasked, and must not pull the room back.
+#[test]
+fn a_workshop_of_53ded694e_resumes_on_its_page_with_its_votes() {
+    let (mut host, mut phone) = upgraded("new-answer", "53ded694e-skipped-questions");
+    let saved: Value = serde_json::from_str(&fixture("53ded694e-skipped-questions")).unwrap();
+
+    host.start_with(&[]);
+    host.wait_for("has resumed. It was at page 27 of the lesson, and 3 had joined.");
+    host.turn_to(QUIZ_BEFORE, 1);
+    let asked = state(&mut phone);
+    interrupt(&mut host);
+
+    assert_eq!(asked["mine"], 1);
+    // A tap that was unsent during the upgrade names the question by its hash alone, which has 12 digits.
+    assert_eq!(asked["wording"].as_str().map(str::len), Some(12));
+    let name = format!("{}-{}.json", host.address.port(), saved["lesson"]["id"].as_str().unwrap());
+    let resaved = fs::read_to_string(host.home.join("retryscope/rooms").join(name)).unwrap();
+    let resaved: Value = serde_json::from_str(&resaved).unwrap();
+    assert_ne!(resaved["lesson"]["beats"], saved["lesson"]["beats"]);
+    assert_eq!(resaved["state"]["host"]["lesson"], saved["state"]["host"]["lesson"]);
+    assert_eq!(resaved["state"]["votes"], saved["state"]["votes"]);
 }
 
 #[test]
