@@ -79,6 +79,7 @@ function showSection() {
   const isAnswer = current.classList.contains("answer");
   const shown = isAnswer && isUnfinished && !isAtStop() ? sections[sections.indexOf(current) - 1] : current;
   if (isAnswer && !isUnfinished) answers.reveal(current);
+  if (shown.classList.contains("question")) answers.showOptions(shown, { isAnswerPlaying: shown !== current });
   narrate(shown);
   for (const section of sections) section.classList.toggle("shown", section === shown);
   for (const link of all(document, "#runs a")) link.setAttribute("aria-current", String(link.getAttribute("href") === `#${current.id}`));
@@ -437,6 +438,9 @@ const RUN_KEYS = {
 /** The keys that can turn a page forward. A digit does so if it repeats the reader's choice. */
 const FORWARD_KEYS = ["ArrowRight", "ArrowDown", "PageDown", "Enter", " ", "}", "1", "2", "3", "4"];
 
+/** An open transcript keeps these keys while it has the focus. */
+const SCROLL_KEYS = ["PageUp", "PageDown", "Home", "End", " "];
+
 /**
  * Many layouts type brackets with AltGr, which Windows can report as Ctrl and Alt, and macOS as Alt.
  * @type {(press: KeyboardEvent) => boolean}
@@ -458,6 +462,7 @@ function onKey(press) {
     if (press.repeat && isOnPage()) press.preventDefault();
     return;
   }
+  if (SCROLL_KEYS.includes(key) && target instanceof Element && target.closest("#transcript[open]")) return;
   // Some clickers send these keys, but a page that is taller than its window needs them for scrolling.
   if (["ArrowUp", "ArrowDown"].includes(key) && (root.scrollHeight > innerHeight || target === slider)) return;
   const name = (target === slider && { ArrowLeft: "<", ArrowRight: ">" }[key]) || key;

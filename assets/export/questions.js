@@ -24,14 +24,17 @@ function storedReply(question) {
   }
 }
 
-/** @type {(question: HTMLElement, reply: Reply) => void} Marks the reader's choice in a question, and in its answer. */
-function markReply(question, { picked, isClosed }) {
-  if (picked === undefined) return;
+/**
+ * Marks the reader's choice in a question, and in its answer. The other options are disabled once the choice is final, and
+ * while the answer plays.
+ * @type {(question: HTMLElement, reply: Reply, isAnswerPlaying?: boolean) => void}
+ */
+function markReply(question, { picked, isClosed = false }, isAnswerPlaying = false) {
   all(question, ".options button").forEach((button, index) => {
-    button.setAttribute("aria-pressed", String(index === picked));
-    if (isClosed) button.setAttribute("aria-disabled", String(index !== picked));
+    if (picked !== undefined) button.setAttribute("aria-pressed", String(index === picked));
+    button.setAttribute("aria-disabled", String((isClosed || isAnswerPlaying) && index !== picked));
   });
-  if (isClosed) question.nextElementSibling?.querySelectorAll(".options li")[picked].classList.add("picked");
+  if (isClosed && picked !== undefined) question.nextElementSibling?.querySelectorAll(".options li")[picked].classList.add("picked");
 }
 
 /** The replies last as long as the tab, or until a reload if the browser refuses storage. */
@@ -57,6 +60,11 @@ class Answers {
     return false;
   }
 
+  /** @type {(question: HTMLElement, state: {isAnswerPlaying: boolean}) => void} */
+  showOptions(question, { isAnswerPlaying }) {
+    markReply(question, this.#replyTo(question), isAnswerPlaying);
+  }
+
   /**
    * Closes the question before an answer. A reader who skipped the question may come back to it, but it no longer counts.
    * @type {(answer: HTMLElement) => void}
@@ -74,12 +82,15 @@ class Answers {
   }
 
   /**
-   * The score for some questions. Empty unless most of them were answered.
+   * The score for some questions, if most of them were answered in time. Otherwise it is empty, unless a choice came too late.
    * @type {(questions: HTMLElement[]) => string}
    */
   score(questions) {
     const answered = questions.filter((question) => this.#replyTo(question).isClosed && !this.#replyTo(question).isSkipped);
-    if (2 * answered.length <= questions.length) return "";
+    if (2 * answered.length <= questions.length) {
+      const hasLateChoice = questions.some((question) => this.#replyTo(question).isSkipped && this.#replyTo(question).picked !== undefined);
+      return hasLateChoice ? "No score: an answer does not count once it has been seen." : "";
+    }
     const right = answered.filter((question) => question.nextElementSibling?.querySelector(".right.picked"));
     return `You predicted ${right.length} of ${answered.length} correctly.`;
   }

@@ -14,6 +14,9 @@ export async function lessonPage() {
   const pages = await outline(address);
   await answerOne(address, pages);
   await reloads(address, pages);
+  await skimThenAnswer(address, pages);
+  await optionsWhileAnswerPlays(address, pages);
+  for (const size of SIZES.filter(({ height }) => height >= 640)) await endingInView(address, pages, size);
   await withoutStorage(address, pages);
   await otherLesson();
   await backToQuestion(address, pages);
@@ -165,6 +168,62 @@ async function reloads(address, pages) {
   for (const tab of [page, otherTab]) await tab.close();
 }
 
+/** @type {(page: import('playwright-core').Page, pages: Outline[]) => Promise<void>} */
+async function skim(page, pages) {
+  for (const id of questionIds(pages)) {
+    await jumpTo(page, id);
+    await forward(page);
+  }
+}
+
+/** @type {(page: import('playwright-core').Page, pages: Outline[]) => Promise<void>} */
+async function answerRightly(page, pages) {
+  for (const id of questionIds(pages)) {
+    await choose(page, id, 'right');
+    await forward(page);
+  }
+}
+
+/** @type {(address: string, pages: Outline[]) => Promise<void>} */
+async function skimThenAnswer(address, pages) {
+  const page = await open(address, { reducedMotion: true });
+  await skim(page, pages);
+  same('a reader who only skims gets no remark', await score(page), '');
+  await answerRightly(page, pages);
+  same('late answers get the reason for having no score', await score(page), 'No score: an answer does not count once it has been seen.');
+  await page.close();
+}
+
+/** @type {(address: string, pages: Outline[]) => Promise<void>} */
+async function optionsWhileAnswerPlays(address, pages) {
+  const page = await openWithFakeClock(`${address}#${questionIds(pages)[0]}`);
+  const disabled = async () => (await page.$$eval('.shown .options button', (all) => all.map((one) => [one.ariaDisabled, getComputedStyle(one).opacity < 1].join()))).join(' ');
+  await forward(page);
+  same('the options look and are disabled while a skipped answer plays', await disabled(), 'true,true true,true true,true');
+  await page.keyboard.press('ArrowLeft');
+  same('they work again on the question', await disabled(), 'false,false false,false false,false');
+  await page.keyboard.press('2');
+  await forward(page);
+  same('a choice stays bright while its answer plays', await disabled(), 'true,true false,false true,true');
+  await page.close();
+}
+
+/** @type {(address: string, pages: Outline[], size: object) => Promise<void>} With a score, and with the reason for having none. */
+async function endingInView(address, pages, size) {
+  for (const isSkimmed of [false, true]) {
+    const name = `the summary at ${size.width}x${size.height}${isSkimmed ? ' without a score' : ''}`;
+    const page = await open(address, { ...size, reducedMotion: true });
+    if (isSkimmed) await skim(page, pages);
+    await answerRightly(page, pages);
+    await score(page);
+    const box = (part) => page.locator(part).boundingBox();
+    const [words, link, controls, table] = await Promise.all(['.shown .score', '.shown .ending a', '#controls', '.shown .outcomes'].map(box));
+    check(`${name}: the score and the link are in view`, [words, link].every(({ y, height }) => y + height <= controls.y + 1), { words, link, controls });
+    check(`${name}: they cover nothing of the table`, table.y + table.height <= Math.min(words.y, link.y), { table, words, link });
+    await page.close();
+  }
+}
+
 /** @type {(address: string, pages: Outline[]) => Promise<void>} */
 async function withoutStorage(address, pages) {
   const refusals = {
@@ -175,10 +234,7 @@ async function withoutStorage(address, pages) {
     const page = await open(address, { reducedMotion: true });
     await page.addInitScript(refuse);
     await reload(page);
-    for (const id of questionIds(pages)) {
-      await choose(page, id, 'right');
-      await forward(page);
-    }
+    await answerRightly(page, pages);
     same(`the answers count if the storage is ${name}`, await score(page), 'You predicted 4 of 4 correctly.');
     await page.close();
   }

@@ -1,5 +1,5 @@
 // The page of one run: steps, controls, widths, themes and escaping.
-import { BYTES_MAX, DESKTOP, PHONE, SIZES, audit, check, make, open, same, stageText, swipe, textWithoutScript, walk, write } from './browser.mjs';
+import { BYTES_MAX, DESKTOP, PHONE, SIZES, SMALL_PHONE, audit, check, make, open, same, stageText, swipe, textWithoutScript, walk, write } from './browser.mjs';
 
 const RUN = ['--strategy', 'verify-then-retry', '--fault', 'late-commit'];
 
@@ -9,6 +9,7 @@ export async function runPages() {
   await everyStep(made);
   await everySize(made);
   await everyControl(made);
+  await transcript(made);
   await withoutScript(made);
   await hostile();
   await fromRightToLeft();
@@ -37,6 +38,31 @@ async function everyStep({ address }) {
     check('the end', await page.isDisabled('#forward'));
     await page.close();
   }
+}
+
+/** @type {(file: {address: string}) => Promise<void>} The keys scroll an open transcript that has the focus, and otherwise step the run. */
+async function transcript({ address }) {
+  const page = await open(address, { ...SMALL_PHONE, reducedMotion: true });
+  await page.keyboard.press('Home');
+  await page.click('#transcript summary');
+  for (const [part, key] of [['summary', 'PageDown'], ['summary', 'End'], ['pre', 'PageUp'], ['pre', 'Home']]) {
+    if (part === 'pre') await page.click('#transcript pre');
+    const before = await page.evaluate((toTop) => { scrollTo(0, toTop ? 0 : document.body.scrollHeight); return scrollY; }, part === 'summary');
+    const scrolled = page.evaluate(() => new Promise((resolve) => { addEventListener('keydown', (press) => resolve(!press.defaultPrevented), { once: true }); }));
+    await page.evaluate(() => {});
+    await page.keyboard.press(key);
+    check(`${key} in the transcript is left to the browser`, await scrolled);
+    if (await scrolled) await page.waitForFunction((before) => scrollY !== before, before);
+    same(`${key} in the transcript leaves the clock alone`, await clock(page), '00:00');
+  }
+
+  await page.click('#stage');
+  await page.keyboard.press('End');
+  same('outside the open transcript, End ends the run', await clock(page), '01:32');
+  await page.click('#transcript summary');
+  await page.keyboard.press('Home');
+  same('a closed transcript keeps no key', await clock(page), '00:00');
+  await page.close();
 }
 
 /** @type {(file: {address: string}) => Promise<void>} */
