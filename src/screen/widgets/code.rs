@@ -17,7 +17,7 @@ use ratatui::layout::{Rect, Size};
 use ratatui::text::Line;
 use retryscope_core::lesson::folding::fold_statement;
 use retryscope_core::model::number::counted;
-use retryscope_core::model::text::width;
+use retryscope_core::model::text::{width, wrap};
 
 use super::geometry::split_at_column;
 use super::lines::{LineBuilder, capped_u16, skip_rows, write_line};
@@ -160,6 +160,28 @@ pub(crate) fn break_wide_line(line: &CodeLine, columns: usize) -> Vec<CodeLine> 
     }
 
     fold_statement(statement).into_iter().map(|text| CodeLine { text, ..line.clone() }).collect()
+}
+
+/// Like [`break_wide_line`], but a statement that is still too wide then wraps between its words, so that none is cut.
+pub(crate) fn wrap_code_line(line: &CodeLine, columns: usize) -> Vec<CodeLine> {
+    /// Deeper indentation only aligns a line with a bracket above it.
+    const INDENT_MAX: usize = 10;
+    const HANGING_INDENT: usize = 4;
+
+    let folded = break_wide_line(line, columns);
+    if folded.iter().all(|part| width(without_comment(part)) <= columns) {
+        return folded;
+    }
+
+    let statement = without_comment(line);
+    let indent = (statement.len() - statement.trim_start().len()).min(INDENT_MAX);
+    let mut rows = wrap(statement.trim_start(), columns.saturating_sub(indent)).into_iter();
+    let first = rows.next().map(|text| (indent, text));
+    let rest = rows.collect::<Vec<_>>().join(" ");
+    let further = wrap(&rest, columns.saturating_sub(indent + HANGING_INDENT)).into_iter();
+    let rows =
+        first.into_iter().chain(further.filter(|text| !text.is_empty()).map(|text| (indent + HANGING_INDENT, text)));
+    rows.map(|(indent, text)| CodeLine { text: " ".repeat(indent) + &text, ..line.clone() }).collect()
 }
 
 // ── Choosing the lines that fit ──────────────────────────────────────────────────────────────────

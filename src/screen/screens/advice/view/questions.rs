@@ -11,6 +11,8 @@
 //!  Not safe: …                                               the verdict, and the failing run if there is room
 //! ```
 
+use std::iter;
+
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
@@ -56,7 +58,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
     let choice_rows_max = choice_heights.max().unwrap_or(0);
 
     // The question is the page's headline. It gets blank rows around it only if everything below still fits.
-    let rows_with_full_list = choice_rows_max + GAP_ROWS + questions.len() + GAP_ROWS + verdict_rows;
+    let answers = answer_rows(state, columns);
+    let rows_with_full_list = choice_rows_max + GAP_ROWS + answers.len() + GAP_ROWS + verdict_rows;
     let below_question = chrome::draw_headline(frame, area, appearance, &question_text, rows_with_full_list);
     write_paragraph(frame, below_question, &current_choices);
     if input.is_seat() {
@@ -74,8 +77,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
         if rows_with_short_list <= below_question.height.into() { choice_rows_max } else { current_choices.len() };
     let below_choices = skip_rows(below_question, choice_rows + GAP_ROWS);
 
-    let [list_area, verdict_area] = list_and_verdict_areas(below_choices, questions.len(), verdict_rows);
-    draw_answers(frame, list_area, input, state);
+    let [list_area, verdict_area] = list_and_verdict_areas(below_choices, answers.len(), verdict_rows);
+    draw_answers(frame, list_area, input, state, &answers);
 
     let verdict_or_notice = verdict_or_notice(input, state, verdict_area);
     if input.is_seat() {
@@ -113,11 +116,11 @@ pub(super) fn draw_services(frame: &mut Frame<'_>, area: Rect, input: &ViewInput
     );
 }
 
-/// The list of answers gets the rows that the verdict does not need: at least [`LIST_ROWS_MIN`], and at most one for
-/// each question. The gap between the two is dropped if it would cut the verdict.
-fn list_and_verdict_areas(area: Rect, question_count: usize, verdict_rows: usize) -> [Rect; 2] {
+/// The list of answers gets the rows that the verdict does not need: at least [`LIST_ROWS_MIN`], and at most all its
+/// rows. The gap between the two is dropped if it would cut the verdict.
+fn list_and_verdict_areas(area: Rect, answer_rows: usize, verdict_rows: usize) -> [Rect; 2] {
     let free_rows = usize::from(area.height).saturating_sub(GAP_ROWS + verdict_rows);
-    let list_rows = free_rows.clamp(LIST_ROWS_MIN, question_count);
+    let list_rows = free_rows.clamp(LIST_ROWS_MIN, answer_rows);
     let list_area = Rect { height: capped_u16(list_rows).min(area.height), ..area };
 
     let below_list = skip_rows(area, list_rows);
@@ -125,18 +128,51 @@ fn list_and_verdict_areas(area: Rect, question_count: usize, verdict_rows: usize
     [list_area, skip_rows(below_list, gap)]
 }
 
-fn draw_answers(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState) {
-    let questions = &state.questions;
-    let label_width = questions.iter().map(|question| width(&question.label)).max().unwrap_or(0);
-    let rows = list::draw(frame, area, input.appearance, state.cursor, questions.len(), |index, columns| {
-        let question = &questions[index];
-        LineBuilder::new(input.appearance)
-            .text(StyleRole::Dim, question.label.to_string())
-            .pad_to(label_width + GAP_COLUMNS)
-            .truncated_text(StyleRole::Text, &state.marked_answer(question), columns)
+/// A row of the list of answers. An answer that is too wide continues in further rows, which have no label.
+struct AnswerRow<'a> {
+    question: usize,
+    label: Option<&'a str>,
+    text: String,
+}
+
+fn label_columns(state: &AdviceState) -> usize {
+    state.questions.iter().map(|question| width(&question.label)).max().unwrap_or(0) + GAP_COLUMNS
+}
+
+fn answer_rows(state: &AdviceState, columns: usize) -> Vec<AnswerRow<'_>> {
+    let text_columns = columns.saturating_sub(label_columns(state));
+    let mut rows = Vec::new();
+    for (index, question) in state.questions.iter().enumerate() {
+        let mut label = Some(&*question.label);
+        for text in lines::wrap(&state.marked_answer(question), text_columns) {
+            rows.push(AnswerRow { question: index, label: label.take(), text });
+        }
+    }
+    rows
+}
+
+fn draw_answers(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState, rows: &[AnswerRow<'_>]) {
+    let appearance = input.appearance;
+    let indent = label_columns(state);
+    let selected = rows.iter().position(|row| row.question == state.cursor);
+    let is_continuation = |index: usize| rows[index].label.is_none();
+    let shown = list::draw_with_headings(frame, area, appearance, selected, rows.len(), is_continuation, |index, _| {
+        let AnswerRow { label, text, .. } = &rows[index];
+        LineBuilder::new(appearance)
+            .text(StyleRole::Dim, label.unwrap_or_default().to_owned())
+            .pad_to(indent)
+            .text(StyleRole::Text, text.clone())
     });
-    for (row, index) in rows {
-        input.add_click_target(row, Action::Nth(index));
+
+    let question_of = |(_, index): &(Rect, usize)| rows[*index].question;
+    for answer in shown.chunk_by(|one, next| question_of(one) == question_of(next)) {
+        let question = question_of(&answer[0]);
+        let answer_area = answer.iter().map(|(row, _)| *row).reduce(Rect::union).unwrap_or_default();
+        input.add_click_target(answer_area, Action::Nth(question));
+        if question == state.cursor {
+            let highlight = appearance.filled(StyleRole::Highlight);
+            frame.buffer_mut().set_style(lines::without_left_margin(answer_area), highlight);
+        }
     }
 }
 
@@ -149,27 +185,39 @@ fn in_words_of_task(state: &AdviceState, text: &str) -> String {
 fn make_choices_clickable(area: Rect, input: &ViewInput<'_>, state: &AdviceState) {
     let question = state.question();
     let columns = width_inside_margins(area);
-    let places = lines::flow_places(&choices(input, question, state, columns), columns);
+    let choices = choices(input, question, state, columns);
+    let row_counts: Vec<usize> = choices.iter().map(Vec::len).collect();
+    let rows: Vec<LineBuilder> = choices.into_iter().flatten().collect();
+
     let start = lines::without_left_margin(area);
-    for (index, place) in places.into_iter().take(question.answers.len()).enumerate() {
+    let mut places = lines::flow_places(&rows, columns).into_iter();
+    for (index, row_count) in row_counts.into_iter().take(question.answers.len()).enumerate() {
+        let place = places.by_ref().take(row_count).reduce(Rect::union).unwrap_or_default();
         let place = Rect { x: start.x + place.x, y: start.y + place.y, ..place }.intersection(area);
         input.add_click_target(place, Action::Value { row: state.cursor, index });
     }
 }
 
 fn choice_lines(input: &ViewInput<'_>, question: &Question, state: &AdviceState, columns: usize) -> Vec<Line<'static>> {
-    lines::flow_into_lines(input.appearance, choices(input, question, state, columns), columns)
+    let rows = choices(input, question, state, columns).into_iter().flatten().collect();
+    lines::flow_into_lines(input.appearance, rows, columns)
+}
+
+/// The rows of a radio button. If its text wraps, each row fills the width, so that no other button starts beside it.
+fn radio_button(input: &ViewInput<'_>, role: StyleRole, mark: &str, text: &str, columns: usize) -> Vec<LineBuilder> {
+    let indent = " ".repeat(mark.len());
+    let rows = lines::wrap(text, columns.saturating_sub(mark.len()));
+    let row_columns = if rows.len() > 1 { columns } else { 0 };
+    let starts = iter::once(mark).chain(iter::repeat(indent.as_str()));
+    let rows = starts.zip(rows).map(|(start, row)| format!("{start}{row}"));
+    rows.map(|row| LineBuilder::new(input.appearance).text(role, row).pad_to(row_columns)).collect()
 }
 
 /// One radio button for each of a question's choices.
-fn choices(input: &ViewInput<'_>, question: &Question, state: &AdviceState, columns: usize) -> Vec<LineBuilder> {
+fn choices(input: &ViewInput<'_>, question: &Question, state: &AdviceState, columns: usize) -> Vec<Vec<LineBuilder>> {
     let current = answer_text_in(question, state.spec());
-    let checked = |text: &str| {
-        LineBuilder::new(input.appearance).truncated_text(StyleRole::Highlight, &format!("(x) {text}"), columns)
-    };
-    let unchecked = |text: &str| {
-        LineBuilder::new(input.appearance).truncated_text(StyleRole::Text, &format!("( ) {text}"), columns)
-    };
+    let checked = |text: &str| radio_button(input, StyleRole::Highlight, "(x) ", text, columns);
+    let unchecked = |text: &str| radio_button(input, StyleRole::Text, "( ) ", text, columns);
     let typed = if question.id == RETENTION { state.typed_retention() } else { None };
 
     // The checked choice may say more than its listed text, such as the lifetime of a pinned key.

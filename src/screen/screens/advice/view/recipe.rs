@@ -12,7 +12,7 @@ use crate::explain::code::{CodeLine, CodeView};
 use crate::frame::chrome;
 use crate::screens::advice::state::AdviceState;
 use crate::theme::{Appearance, StyleRole};
-use crate::widgets::code::break_wide_line;
+use crate::widgets::code::wrap_code_line;
 use crate::widgets::geometry::DESKTOP_COLUMNS_MIN;
 use crate::widgets::lines::{capped_u16, skip_rows, width_inside_margins, write_paragraph};
 use crate::widgets::listing::Listing;
@@ -56,7 +56,7 @@ fn wrapped_code(task: &Task, columns: u16) -> (CodeView, Vec<Step>) {
     }
 
     let code_columns = usize::from(columns).saturating_sub(CODE_COLUMN);
-    let wrapped_lines: Vec<Vec<CodeLine>> = code.lines.iter().map(|line| break_wide_line(line, code_columns)).collect();
+    let wrapped_lines: Vec<Vec<CodeLine>> = code.lines.iter().map(|line| wrap_code_line(line, code_columns)).collect();
     for step in &mut steps {
         // Line numbers start at 1.
         let lines_above = usize::from(step.line) - 1;
