@@ -167,7 +167,7 @@ impl Caveat {
                 let charge = &trace.ledger()[id.index()];
                 let task = trace.task_of(charge.agent);
                 let [intended, made] =
-                    [&task.args, trace.args_of(charge)].map(|args| task.effect().argument_texts(args));
+                    [&task.args, trace.args_of(charge)].map(|args| task.effect().argument_texts_in_sentence(args));
                 // The changed argument may not be among those that are shown.
                 let detail = if intended == made {
                     "A retry changed its arguments.".to_owned()

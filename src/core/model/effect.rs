@@ -31,6 +31,7 @@ use super::args::{Args, money};
 use super::currency::Currency;
 use super::number::thousands;
 use super::text::{Text, capital, fit};
+use super::wording::is_free_text;
 use grammar::{article, infinitive, replace_phrases};
 
 /// The maximum display width of an argument, in columns.
@@ -208,6 +209,17 @@ impl Effect {
         }
         // A run that was recorded from real calls stores the tool's name among the arguments.
         args.names().filter(|name| *name != "tool").take(SHOWN_MAX).collect()
+    }
+
+    /// Like [`Self::argument_texts`], for the middle of a sentence. Words get quotes, so that they do not read as a part of
+    /// it: `+15550100`, `"Your parcel is here"`.
+    pub(crate) fn argument_texts_in_sentence(&self, args: &Args) -> Vec<String> {
+        let texts = self.displayed_argument_names(args).into_iter().zip(self.argument_texts(args));
+        let quoted = texts.map(|(name, text)| {
+            let is_words = args.map()[name].is_string() && (text.contains(' ') || is_free_text(name, &text));
+            if is_words { format!("\"{text}\"") } else { text }
+        });
+        quoted.collect()
     }
 
     /// The displayed arguments as a sentence suffix, such as `: acme, $49.00`. Empty if there are none.

@@ -92,6 +92,13 @@ impl App {
                 ..*binding
             });
         }
+        if self.talk.is_looping {
+            // `a` starts autoplay, and so is no alias of `A`.
+            for binding in listed.iter_mut().filter(|binding| binding.action == Action::PreparedAnswers) {
+                binding.keys = binding.main_key();
+            }
+            listed.extend(keys::bindings(Context::LoopingPage));
+        }
         listed.retain(|binding| self.is_listed_in_help(binding));
         listed
     }

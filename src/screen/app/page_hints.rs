@@ -40,7 +40,8 @@ pub(super) fn for_key_bar(app: &App, lesson: &LessonState) -> Vec<KeyHint> {
     }
 
     bar.add_usual(&[Close, LockKeyboard, Help], Exit);
-    let is_outside_talk = page.is_title_with_run || lesson.is_at_end() || lesson.is_quiz_hiding_answers();
+    let is_end_of_talk = lesson.is_at_end() && !lesson.is_advanced();
+    let is_outside_talk = page.is_title_with_run || is_end_of_talk || lesson.is_quiz_hiding_answers();
     if is_outside_talk && !lesson.is_on_selectable_summary() && !page.phase.is_paused() {
         bar.add_usual(&[Quit], Important);
     }
@@ -58,7 +59,8 @@ impl Bar<'_> {
     fn add_title_page(&mut self) {
         self.add_forward("→", ForwardKey::RightArrow);
         if let Some(digits) = self.usual_hint(ANY_DIGIT, Core) {
-            self.hints.push(KeyHint { label: "pick a strategy and a fault", ..digits });
+            self.hints.push(KeyHint { label: "pick a strategy", ..digits });
+            self.add(Action::Fault(Forward), "f", "fault", Core);
         }
         if !self.page.phase.has_more_to_play() {
             self.add_usual(&[Compare], Screen);

@@ -22,7 +22,7 @@ use ratatui::text::Line;
 use retryscope_core::model::text::width;
 
 use super::input::{StatusMessage, ViewInput};
-use super::key_bar;
+use super::{key_bar, titles};
 use crate::theme::{Appearance, Glyph, StyleRole};
 use crate::widgets::lines::{
     capped_u16, skip_rows, styled, truncate, width_inside_margins, wrap_to_rows, write_line, write_paragraph,
@@ -64,9 +64,10 @@ pub(crate) fn draw_title_and_footer(
     body
 }
 
-/// Draws the title bar of a screen.
+/// Draws the title bar of a screen. During autoplay, its mark replaces the `status`.
 pub(crate) fn title_bar(frame: &mut Frame<'_>, row: Rect, input: &ViewInput<'_>, title: &str, status: &str) {
     let reminder = input.reminder.map_or_default(|reminder| format!("{reminder}{GAP}"));
+    let status = if input.is_autoplay { &titles::playback_label(input) } else { status };
     draw_rule_with_titles(frame, row, input.appearance, (reminder + title).trim_end(), status);
 }
 

@@ -21,6 +21,7 @@ use crate::theme::Appearance;
 use crate::widgets::text_block::TextBlock;
 
 /// The app builds this once for each frame.
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(crate) struct ViewInput<'a> {
     /// The runs of every strategy under every fault, and which of them is the current one.
     pub(crate) grid: &'a Grid,
@@ -41,6 +42,8 @@ pub(crate) struct ViewInput<'a> {
     pub(crate) has_caption: bool,
     /// A few words for the title bar about a problem that lasts, because its message disappears at the next key.
     pub(crate) reminder: Option<&'static str>,
+    /// Whether the pages turn by themselves.
+    pub(crate) is_autoplay: bool,
     pub(crate) key_hints: Vec<KeyHint>,
     pub(crate) device: Device,
     /// Collects the targets and a screen reader's text while the views draw. It is `None`, unless the frame is for a

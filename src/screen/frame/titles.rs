@@ -70,6 +70,7 @@ pub(crate) fn playback_label(input: &ViewInput<'_>) -> String {
         PlaybackStatus::Live => format!("{playing}live"),
         // A live run goes on, but the view has stopped following it.
         PlaybackStatus::Frozen => format!("{} frozen", glyph(Glyph::Paused)),
+        PlaybackStatus::Playing { .. } if input.is_autoplay => format!("{playing}auto"),
         PlaybackStatus::Playing { speed_factor } => format!("{playing}{speed_factor}x"),
         PlaybackStatus::Paused => format!("{} paused", glyph(Glyph::Paused)),
         PlaybackStatus::Ended => format!("{}end", glyph(Glyph::AtEnd)),

@@ -24,7 +24,7 @@ use retryscope_core::trace::Snapshot;
 
 use super::input::PageInput;
 use super::page::{self, LinkStyle};
-use crate::frame::{chrome, titles};
+use crate::frame::chrome;
 use crate::theme::{Appearance, StyleRole};
 use crate::widgets::geometry;
 use crate::widgets::geometry::split_at_column;
@@ -81,12 +81,9 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, input: &PageInput<'_>, sli
     }
 }
 
-/// The text beside the page's title. During autoplay, it is the state of the playback. Otherwise it repeats the slide's
-/// large type, which is made of block characters that a screen reader cannot read.
+/// The text beside the page's title. It repeats the slide's large type, which is made of block characters that a screen
+/// reader cannot read.
 fn title_bar_status(input: &PageInput<'_>, slide: &Slide, columns: u16) -> String {
-    if input.is_autoplay {
-        return titles::playback_label(input.view);
-    }
     let bars = &input.lesson.staging().bars;
     if !bars.is_empty() {
         return bars.iter().map(Bar::value_text).collect::<Vec<_>>().join(", ");

@@ -121,11 +121,10 @@ fn describe_unseen_effect(scene: &Scene<'_>) -> Option<String> {
     let agent = trace.agents().find(misses_effect)?;
     let task = trace.task_of(agent);
     let effect = task.effect();
-    let arguments = DisplayedArgument::texts(effect, &task.args);
-    // The amount, if there is one, is listed last.
-    let of_value = arguments.last().map_or_default(|last| format!(" of {last}"));
+    let amount = DisplayedArgument::names_and_texts(effect, &task.args).find(|(name, _)| *name == "amountCents");
+    let of_amount = amount.map_or_default(|(_, amount)| format!(" of {amount}"));
     Some(format!(
-        "The ledger already holds {}{of_value}, which {} cannot see.",
+        "The ledger already holds {}{of_amount}, which {} cannot see.",
         effect.noun_with_article(),
         agent_name(trace, agent)
     ))

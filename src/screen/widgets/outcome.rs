@@ -13,9 +13,8 @@ use retryscope_core::trace::{OutcomeKind, Report, Trace};
 use super::lines::LineBuilder;
 use crate::theme::{Appearance, Glyph, StyleRole, Theme};
 
-// A `StyleRole` selects a colour of the theme. These two failures have no role of their own, so they borrow one.
-const HONEST_FAILURE: StyleRole = StyleRole::Request;
-const REPORTED_FAILURE: StyleRole = StyleRole::Unknown;
+/// A report of "failed" has no role of its own, so it borrows one. It must not look like "unknown".
+const FAILED: StyleRole = StyleRole::Request;
 
 #[derive(Clone, Copy)]
 pub(crate) struct OutcomeStyle {
@@ -32,7 +31,7 @@ pub(crate) const fn outcome_style(kind: OutcomeKind) -> OutcomeStyle {
     let (role, glyph) = match kind {
         OutcomeKind::Right => (StyleRole::Good, Glyph::Done),
         OutcomeKind::HonestUnknown => (StyleRole::Honest, Glyph::Honest),
-        OutcomeKind::HonestFailure => (HONEST_FAILURE, Glyph::HonestFailure),
+        OutcomeKind::HonestFailure => (FAILED, Glyph::HonestFailure),
         OutcomeKind::FalseFailure => (StyleRole::WARNING, Glyph::FalseFailure),
         OutcomeKind::FalseSuccess => (StyleRole::Bad, Glyph::FalseSuccess),
         OutcomeKind::LoudDuplicate => (StyleRole::Bad, Glyph::LoudDuplicate),
@@ -90,7 +89,7 @@ pub(crate) fn map_cell_style(appearance: Appearance, role: StyleRole) -> Style {
         StyleRole::Good => style.remove_modifier(Modifier::BOLD),
         // An honest "unknown" or "failed" normally gets a background, from `REVERSED` below. Without colours, that
         // background would make the cell look like a wrong outcome.
-        StyleRole::Honest | HONEST_FAILURE if appearance.theme == Theme::Mono => style.remove_modifier(Modifier::BOLD),
+        StyleRole::Honest | FAILED if appearance.theme == Theme::Mono => style.remove_modifier(Modifier::BOLD),
         StyleRole::Bad => appearance.filled(role),
         _ => style.add_modifier(Modifier::REVERSED),
     }
@@ -100,7 +99,7 @@ pub(crate) fn map_cell_style(appearance: Appearance, role: StyleRole) -> Style {
 pub(crate) const fn report_style(report: Report) -> OutcomeStyle {
     let (role, glyph) = match report {
         Report::Completed => (StyleRole::Good, Glyph::Done),
-        Report::Failed | Report::FailedBecause(_) => (REPORTED_FAILURE, Glyph::Failed),
+        Report::Failed | Report::FailedBecause(_) => (FAILED, Glyph::Failed),
         Report::UnknownEscalate => (StyleRole::Honest, Glyph::Honest),
     };
     OutcomeStyle { role, glyph }

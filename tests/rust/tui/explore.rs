@@ -1,8 +1,10 @@
 //! Search and Map: snapshots, key handling, and results that do not depend on chunk size.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use insta::assert_snapshot;
+use parking_lot::Mutex;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Size;
 use retryscope::model::by_name::Preset;
@@ -17,7 +19,7 @@ use retryscope::trace::OutcomeKind;
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::frame::window::SIZE_MIN;
 use retryscope_screen::keys::Tab;
-use retryscope_screen::runs::task::AnyTask;
+use retryscope_screen::runs::task::{AnyTask, Job, Spawner};
 use retryscope_screen::screens::reply::SaveRequest;
 use retryscope_screen::screens::search_map::state::heat::current_cell;
 use retryscope_screen::theme::Appearance;
@@ -33,6 +35,14 @@ fn press(app: &mut App, names: &str) {
         app.key(key(name));
         app.finish_tasks();
     }
+}
+
+/// Like [`opened`], but its searches wait until the test runs them.
+fn with_waiting_searches() -> (App, Arc<Mutex<Vec<Job>>>) {
+    let jobs = Arc::new(Mutex::new(Vec::new()));
+    let queue = Arc::clone(&jobs);
+    let spawner = Spawner::new(move |job| queue.lock().push(job));
+    (App::with_spawner(opened().trace().clone(), paint::built_in_lesson(), Appearance::default(), spawner), jobs)
 }
 
 /// Opens the Map tab, without waiting for the search of the first tab.
@@ -188,9 +198,9 @@ fn the_counterexample_opens_as_a_run_and_is_still_there_on_return() {
 
 #[test]
 fn esc_stops_a_search_first_and_then_goes_back() {
-    let mut app = opened();
+    let (mut app, _jobs) = with_waiting_searches();
     app.key(key("e"));
-    // With more faults the search takes seconds, and input does not wait for it.
+    // Input does not wait for the search.
     app.key(key("→"));
     app.key(key("→"));
     assert!(app.search_screen().is_running() && app.time_to_next_advance().is_some());
@@ -215,7 +225,7 @@ fn esc_stops_a_search_first_and_then_goes_back() {
 #[test]
 fn leaving_the_screen_stops_the_work() {
     for leave in ["s", "e", "2", "l"] {
-        let mut app = opened();
+        let (mut app, _jobs) = with_waiting_searches();
         app.key(key("e"));
         app.key(key("→"));
         assert!(app.search_screen().search.task.is_running());
@@ -251,12 +261,12 @@ fn a_policy_too_large_to_search_is_not_judged() {
 
 #[test]
 fn saving_advice_waits_for_the_search() {
-    let mut app = opened();
+    let (mut app, jobs) = with_waiting_searches();
     paint::press(&mut app, "y Ctrl-S");
     let shown = text(&paint(&app, (60, 18)));
     assert!(shown.contains("Simulating faults, then saving: "), "{shown}");
     assert_eq!(app.take_save(), None);
-    app.finish_tasks();
+    jobs.lock().drain(..).for_each(Job::run);
     app.advance(Duration::ZERO);
     assert_eq!(app.take_save(), Some(SaveRequest::Advice));
 }

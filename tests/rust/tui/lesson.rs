@@ -23,6 +23,7 @@ mod stepping;
 mod story;
 mod stray_keys;
 mod true_pictures;
+mod words_and_colours;
 
 use std::time::Duration;
 

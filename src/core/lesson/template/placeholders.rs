@@ -321,6 +321,8 @@ fn payment_story(task: &Task, customer: &str) -> Placeholders {
         ("records", words(&format!("Card statement of {customer}"))),
         ("harm", words(&format!("{customer} pays twice"))),
         ("no harm", words(&format!("{customer} pays once"))),
+        // As in: The agent reports "failed", although acme has paid.
+        ("it has happened", words(&format!("{customer} has paid"))),
         // As in: The agent reports "completed", but invoice-8 is never charged.
         ("is left out", words("is never charged")),
     ]
@@ -347,6 +349,7 @@ fn general_story(task: &Task) -> Placeholders {
         ("records", words(&format!("{} {made}", capital(&plural)))),
         ("harm", words(&format!("there are two {plural}"))),
         ("no harm", words(&format!("there is only one {noun}"))),
+        ("it has happened", words(&format!("the {noun} was {made}"))),
         ("is left out", words(&format!("never gets its {noun}"))),
     ]
 }

@@ -55,7 +55,7 @@ impl DisplayedArgument {
     }
 
     /// Like [`Self::texts`], with the name of each argument: `("amountCents", "$49.00")`.
-    pub(crate) fn names_and_texts<'a>(effect: &'a Effect, args: &'a Args) -> impl Iterator<Item = (&'a str, String)> {
+    pub fn names_and_texts<'a>(effect: &'a Effect, args: &'a Args) -> impl Iterator<Item = (&'a str, String)> {
         effect.displayed_argument_names(args).into_iter().zip(Self::texts(effect, args))
     }
 

@@ -24,6 +24,16 @@ pub(crate) struct LessonCheckpoint {
     saved: Option<SavedResults>,
 }
 
+/// Everything that the speaker's keys have set in a lesson, by which two moments can be compared.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct LessonInputs {
+    checkpoint: LessonCheckpoint,
+    /// The picked option and the selected option of each poll.
+    selections: Vec<[Option<usize>; 2]>,
+    has_voting_audience: bool,
+    option_being_counted: Option<usize>,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct PollCheckpoint {
@@ -104,6 +114,15 @@ impl LessonState {
             is_locked: self.locked,
             polls: polls.collect(),
             saved: self.saved_results.clone(),
+        }
+    }
+
+    pub(crate) fn inputs(&self) -> LessonInputs {
+        LessonInputs {
+            checkpoint: self.checkpoint(),
+            selections: self.polls.iter().map(|poll| [poll.picked, poll.choice]).collect(),
+            has_voting_audience: self.has_voting_audience(),
+            option_being_counted: self.option_being_counted(),
         }
     }
 

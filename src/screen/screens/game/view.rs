@@ -166,7 +166,7 @@ fn prompt(input: &GameInput<'_>, columns: usize) -> Vec<Line<'static>> {
         _ => None,
     });
     if let Some(introduction) = introduction {
-        lines.extend(wrap(StyleRole::HINT, introduction));
+        lines.extend(wrap(StyleRole::Hint, introduction));
     }
     lines
 }

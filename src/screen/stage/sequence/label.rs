@@ -24,6 +24,8 @@ const SEPARATOR_COLUMNS: usize = 1;
 pub(super) struct Label {
     appearance: Appearance,
     fields: Vec<Field>,
+    /// Whether an ellipsis takes the place of the fields that are left out.
+    marks_omissions: bool,
 }
 
 #[derive(Clone)]
@@ -61,7 +63,7 @@ impl FieldRank {
 
 impl Label {
     pub(super) const fn new(appearance: Appearance) -> Self {
-        Self { appearance, fields: Vec::new() }
+        Self { appearance, fields: Vec::new(), marks_omissions: false }
     }
 
     /// Adds a field that is always shown, in the longest of its forms that fits.
@@ -117,6 +119,12 @@ impl Label {
         self
     }
 
+    /// Shows an ellipsis in place of any fields that are left out, for a list that would otherwise look complete.
+    pub(super) const fn marking_omissions(mut self) -> Self {
+        self.marks_omissions = true;
+        self
+    }
+
     /// Turns the ordinary text grey, for a row in the past. Faults, keys and effects keep their colours.
     pub(super) fn faded(mut self) -> Self {
         for field in self.fields.iter_mut().filter(|field| field.fades) {
@@ -143,6 +151,9 @@ impl Label {
     pub(super) fn fit_to_width(mut self, columns: u16) -> LineBuilder {
         let columns = usize::from(columns);
         self.use_last_resorts_if_needed(columns);
+        if self.marks_omissions {
+            self.mark_omitted_fields(columns);
+        }
 
         let chosen = self.choose_forms(columns);
         let mut line = LineBuilder::new(self.appearance);
@@ -162,6 +173,16 @@ impl Label {
     /// The line without a limit on its width.
     pub(super) fn longest_line(self) -> LineBuilder {
         self.fit_to_width(u16::MAX)
+    }
+
+    /// If a field is left out, the last optional field becomes the ellipsis.
+    fn mark_omitted_fields(&mut self, columns: usize) {
+        if self.choose_forms(columns).contains(&None)
+            && let Some(last) = self.fields.iter_mut().rfind(|field| field.rank != FieldRank::Required)
+        {
+            last.forms = vec![self.appearance.glyph(Glyph::Ellipsis).to_owned()];
+            last.rank = FieldRank::Required;
+        }
     }
 
     /// Replaces fields with their last resorts, from the right, until the required fields fit.

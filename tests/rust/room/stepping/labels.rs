@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use retryscope::model::{TICK, Time};
+use retryscope::model::{TICK, Text, Time};
 use retryscope_screen::app::{Overlay, Screen};
 use retryscope_screen::keys::Context;
 use retryscope_screen::keys::ControlFlow;
@@ -17,6 +17,7 @@ struct Before {
     at: Time,
     clock: String,
     screen: String,
+    fault: Text,
 }
 
 /// The keys that a hint names, as in `1-4` or `←→`.
@@ -64,9 +65,10 @@ fn has_done(speaker: &Speaker, before: &Before, name: &str, label: &str) -> bool
         }
         "code" | "hide" => has_stayed && speaker.screen() != before.screen,
 
-        "strategy" | "pick a strategy and a fault" => {
+        "strategy" | "pick a strategy" => {
             app.active_key_context() == Context::Run && Some(app.grid().chosen.strategy) == index_of_digit
         }
+        "fault" => app.active_key_context() == Context::Run && app.trace().scenario().fault.name != before.fault,
         "open" => app.active_key_context() == Context::Run,
         "compare" => app.drawn_screen() == Screen::Compare,
         "what if" => app.drawn_screen() == Screen::WhatIf,
@@ -113,6 +115,7 @@ fn every_key_on_the_bar_does_what_its_label_says() {
                 at: speaker.app.clock_time(),
                 clock: speaker.clock(),
                 screen: screen.clone(),
+                fault: speaker.app.trace().scenario().fault.name.clone(),
             };
 
             speaker.press_after(0, name);

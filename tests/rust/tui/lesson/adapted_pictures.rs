@@ -6,7 +6,7 @@ use retryscope_screen::app::App;
 use retryscope_screen::lesson::state::LessonState;
 
 use super::{forward, start, turn_until};
-use crate::tui::paint::{SIZE, paint, press, screen, text};
+use crate::tui::paint::{SIZE, paint, press, screen, text, words};
 use crate::tui::stage::Stage;
 
 const SIZES: [(u16, u16); 3] = [SIZE, (120, 40), (200, 55)];
@@ -73,6 +73,31 @@ fn the_record_and_the_ledger_begin_with_the_same_value() {
             let (_id, entry) = ledger[0].split_once(' ').expect("an entry with values");
             assert!(record.trim_start_matches('"').starts_with(first_letters), "{}", stage.screen);
             assert!(entry.starts_with(first_letters), "{}", stage.screen);
+        }
+    }
+}
+
+#[test]
+fn the_record_shows_every_saved_argument_or_an_ellipsis() {
+    for (args, values) in [
+        (PICKUP, &["12 Dock Road", "2027-01-08", "3", "Ring the bell at the loading bay"][..]),
+        (r#"{ "parcels": 3, "depot": "Leeds", "note": "Ring the bell" }"#, &["3", "Leeds", "Ring the bell"]),
+        (r#"{ "note": "Ring the bell at the loading bay", "parcels": 3 }"#, &["3", "loading bay"]),
+        (r#"{ "a": "Ann", "b": "Bob", "c": "Cid", "d": "Dee", "e": "Eve", "note": "Ring" }"#, &["Eve", "Ring"]),
+        (r#"{ "depot": "Leeds", "note": "Ring it" }"#, &["Leeds", "Ring it"]),
+    ] {
+        let mut app = chapter("Pin the key", args);
+        for _page in 0..2 {
+            for size in [(60, 18), SIZE, (100, 30), (120, 40)] {
+                let stage = Stage::of(&app, size);
+                let agent = stage.agent();
+                let rows = agent.iter().filter_map(|row| row.strip_prefix("┃ ")?.strip_suffix('┃'));
+                let record = words(&rows.filter(|row| !row.starts_with("key ")).collect::<String>());
+
+                let is_whole = values.iter().all(|value| record.contains(value));
+                assert!(record.is_empty() || is_whole != record.contains('…'), "{record}\n{}", stage.screen);
+            }
+            forward(&mut app);
         }
     }
 }

@@ -69,7 +69,7 @@ fn without_keys_the_harness_blocks_the_models_repeat() {
 
 #[test]
 fn the_recipe_shows_its_steps_and_decisions() {
-    let decisions = ["A success", "rejected as invalid", "409/429/5xx", "Anything else", "ask a person"];
+    let decisions = ["A success", "definitely rejected", "409/429/5xx", "Anything else", "ask a person"];
     let steps =
         recipe::STEPS.map(|step| step.split_once(' ').map(|(verb, rest)| format!("{} {rest}", verb.to_uppercase())));
     let steps: Vec<&str> = steps[1..].iter().flatten().map(String::as_str).collect();

@@ -6,9 +6,12 @@ use std::time::Duration;
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::keys::ControlFlow;
 use retryscope_screen::lesson::state::LessonState;
+use retryscope_screen::theme::Appearance;
+use serde_json::json;
 
-use super::{EXPLORE, each_page, first_question, forward, is_question, lesson, page, play_out};
-use crate::tui::paint::{press, press_in_vain, press_unchecked, sampled, screen};
+use super::navigation::QUIZ;
+use super::{EXPLORE, each_page, first_question, forward, is_question, lesson, page, play_out, present};
+use crate::tui::paint::{paint, press, press_in_vain, press_unchecked, row, sampled, screen, text};
 use crate::tui::sample::staggered;
 
 const NAMED: &str =
@@ -19,6 +22,11 @@ fn on_page(number: usize) -> App {
     let mut app = lesson();
     (1..number).for_each(|_| forward(&mut app));
     app
+}
+
+/// A new app on the same page, which is quicker than turning to it.
+fn reopened(app: &App) -> App {
+    App::with_lesson(app.lesson_state().clone(), app.appearance()).expect("short runs")
 }
 
 /// The title bar without its clock. It names the page, and also any screen or list that covers it.
@@ -32,10 +40,9 @@ fn after_any_key_esc_or_a_page_key_returns_to_the_page() {
     let keys: Vec<String> = NAMED.split(' ').map(str::to_owned).chain(characters).collect();
     for (round, number) in sampled(1..=lesson().lesson_state().page_number_and_count().1, 14).enumerate() {
         let page = on_page(number);
-        let reopen = || App::with_lesson(page.lesson_state().clone(), page.appearance()).expect("short runs");
         for key in staggered(&keys, 3, round) {
             let returns_with = |way: &str| {
-                let mut app = reopen();
+                let mut app = reopened(&page);
                 // On the first and the last page, q quits at once.
                 let has_quit = press_unchecked(&mut app, key) != ControlFlow::Continue;
                 press_unchecked(&mut app, way);
@@ -112,7 +119,7 @@ fn the_key_bar_says_for_a_moment_that_esc_has_nothing_to_go_back_to() {
         let mut app = open();
         let before = screen(&app);
 
-        press_in_vain(&mut app, "Esc");
+        press_unchecked(&mut app, "Esc");
         app.advance(SECOND);
         assert_eq!(screen(&app).lines().last().map(str::trim_end), Some(NOWHERE_TO_GO));
 
@@ -126,7 +133,7 @@ fn the_key_bar_says_for_a_moment_that_esc_has_nothing_to_go_back_to() {
 fn a_later_message_does_not_go_with_that_of_esc() {
     let mut app = on_page(5);
 
-    press_in_vain(&mut app, "Esc q");
+    press_unchecked(&mut app, "Esc q");
     app.advance(60 * SECOND);
 
     assert!(screen(&app).contains("Press q again"), "{}", screen(&app));
@@ -158,7 +165,7 @@ fn arrows_on_the_run_of_a_page_never_show_the_ending() {
         if number == 1 || number == all || page.lesson_state().is_advanced() || page.drawn_screen() != Screen::Run {
             return;
         }
-        let mut app = App::with_lesson(page.lesson_state().clone(), page.appearance()).expect("short runs");
+        let mut app = reopened(page);
         press(&mut app, EXPLORE);
         while app.lesson().is_none() {
             assert_eq!(app.drawn_screen(), Screen::Run, "page {number}");
@@ -214,10 +221,69 @@ fn esc_undoes_a_jump_after_keys_that_only_move_the_clock_or_the_cursor_or_are_re
 }
 
 #[test]
-fn any_other_key_and_any_page_turn_end_the_offer_to_undo_a_jump() {
+fn esc_undoes_a_jump_after_any_visit_that_leaves_the_lesson_as_it_is() {
+    let popups = ["b b", ". Esc", "? Esc", "? → ? ", "m Esc", "m ↓ m", "d Esc", "A Esc", "a Esc", "} Esc", "q Esc"];
+    let screens = ["Enter Esc", "Enter 2 f End Esc", "Enter l", "x PgUp", "z Esc", "o Esc", "Enter w Esc Esc"];
+    let page_7 = on_page(7);
+    for keys in popups.into_iter().chain(screens).chain(["t", "g", "n", "l", "k"]) {
+        let mut app = reopened(&page_7);
+        press(&mut app, "[");
+        let clock = app.clock_time();
+
+        press_unchecked(&mut app, &format!("End {keys} Esc"));
+
+        assert_eq!((app.lesson().map(|_| page(&app)), app.clock_time()), (Some(7), clock), "{keys}");
+    }
+}
+
+#[test]
+fn an_answer_a_count_or_a_change_of_the_vote_ends_the_offer_to_undo_a_jump() {
+    let question = first_question();
+    for (before, keys) in [("", "1"), ("", "↓"), ("", "v"), ("", "v v"), ("", "V Esc"), ("v", "1"), ("v", "Tab")] {
+        let mut app = reopened(&question);
+        press_unchecked(&mut app, &format!("{before} PgUp }}"));
+        play_out(&mut app);
+        assert!(is_question(app.lesson_state()) && screen(&app).contains("Esc back"), "{}", screen(&app));
+
+        press_unchecked(&mut app, &format!("{keys} Esc Esc Esc"));
+
+        assert_eq!(page(&app), 3, "{before} {keys}");
+    }
+}
+
+#[test]
+fn a_quiz_that_is_opened_after_a_jump_is_never_overwritten() {
+    let mut app = on_page(7);
+    press(&mut app, &format!("End {QUIZ} 1"));
+
+    press_unchecked(&mut app, "Esc");
+    assert!(screen(&app).contains("Press Esc again to leave the quiz"), "{}", screen(&app));
+
+    press_unchecked(&mut app, "Esc Esc Esc");
+    assert_eq!(page(&app), 27);
+}
+
+#[test]
+fn listing_the_prepared_answers_on_a_playing_summary_is_no_jump() {
+    let mut app = on_page(26);
+    press(&mut app, "PgDn } Esc");
+    app.advance(SECOND);
+    let before = page_clock_and_votes(&app);
+
+    press_unchecked(&mut app, "Esc");
+
+    assert_eq!(page_clock_and_votes(&app), before);
+}
+
+#[test]
+fn a_page_turn_f5_the_lock_and_another_part_of_the_talk_end_the_offer_to_undo_a_jump() {
     let next_page = format!("}}{}", " PgDn".repeat(12));
-    for keys in ["End F5", "End t", "End q Esc", "End PgUp", "End PgUp PgDn", &next_page, "Ctrl-L } >"] {
-        let mut app = on_page(7);
+    let page_keys = ["End PgUp", "End PgUp PgDn", "End b b PgUp", &next_page];
+    let f5_and_lock = ["End F5", "End b F5", "End Enter F5", "End Ctrl-L", "End Ctrl-L Ctrl-L", "Ctrl-L } >"];
+    let other_parts = ["End j Esc", "End A 3 Esc", "End A } Esc", "Home m → Enter"];
+    let page_7 = on_page(7);
+    for keys in page_keys.into_iter().chain(f5_and_lock).chain(other_parts) {
+        let mut app = reopened(&page_7);
         press_unchecked(&mut app, keys);
         let reached = page(&app);
 
@@ -270,11 +336,85 @@ fn at_stop_of_page_5() -> App {
 }
 
 #[test]
+fn a_lists_the_prepared_answers_wherever_the_capital_does() {
+    let at_stop = at_stop_of_page_5();
+    for way_there in ["", "End", "Home", "s", "2", "x", "Ctrl-L", "} } }"] {
+        let [lower, capital] = ["a", "A"].map(|key| {
+            let mut app = reopened(&at_stop);
+            press_unchecked(&mut app, &format!("{way_there} {key}"));
+            (screen(&app), app.is_autoplaying())
+        });
+
+        assert!(capital.0.contains("Questions from the audience"), "{way_there}\n{}", capital.0);
+        assert_eq!(lower, capital, "{way_there}");
+    }
+}
+
+#[test]
+fn a_stray_a_at_a_stop_gives_nothing_away() {
+    let mut app = at_stop_of_page_5();
+    let before = screen(&app);
+
+    press(&mut app, "a");
+    app.advance(60 * SECOND);
+    press(&mut app, "Esc");
+
+    assert_eq!(screen(&app), before);
+}
+
+#[test]
+fn only_after_loop_does_a_start_autoplay_and_the_help_says_so() {
+    let help_of = |app: &mut App| {
+        press(app, "? →");
+        let help = text(&paint(app, (200, 60)));
+        press(app, "Esc");
+        help
+    };
+    let mut app = lesson();
+    assert!(!help_of(&mut app).contains("autoplay"));
+
+    app.start_loop();
+    press(&mut app, "PgDn");
+    assert!(help_of(&mut app).contains("start autoplay again"));
+    press(&mut app, "A Esc");
+    assert!(!app.is_autoplaying());
+    press(&mut app, "a");
+    assert!(app.is_autoplaying());
+}
+
+#[test]
+fn every_page_shows_the_mark_of_autoplay_whether_it_plays_waits_or_has_finished() {
+    let run = json!({ "strategy": "naive-retry", "fault": "lost-ack" });
+    let options = json!([{ "text": "One", "why": "No." }, { "text": "Two", "right": true, "why": "Yes." }]);
+    let question = json!({ "ask": "How many?", "options": options, "reveal": { "say": "Two." } });
+    let stop = json!({ "at": { "event": "timed-out" }, "say": "What now?" });
+    let beats = json!([
+        { "screen": "text", "title": "Hello" },
+        { "run": run, "at": "end", "setup": "A run.", "stop": stop, "say": ["It ends."] },
+        { "run": run, "at": "start", "question": question },
+        { "run": run, "at": "end", "screen": "compare-strategies", "say": ["All four."] },
+        { "run": run, "at": "end", "screen": "summary", "say": ["All runs."] },
+    ]);
+    let mut app = present(&beats, Appearance::default());
+    app.start_loop();
+
+    let mut pages = Vec::new();
+    while pages.len() < 7 {
+        let title_bar = row(&paint(&app, (60, 18)), 0);
+        assert!(title_bar.contains("▶ auto"), "{title_bar}");
+        pages.push(page(&app));
+        pages.dedup();
+        app.advance(SECOND);
+    }
+    assert_eq!(pages, [1, 2, 3, 4, 5, 6, 1]);
+}
+
+#[test]
 fn autoplay_starts_where_the_clock_is_and_waits_before_it_plays_on() {
     let mut app = at_stop_of_page_5();
     let stop = app.clock_time();
 
-    press(&mut app, "a");
+    app.start_loop();
     app.advance(SECOND);
     assert_eq!((app.clock_time(), app.is_animating()), (stop, false));
 
@@ -286,7 +426,8 @@ fn autoplay_starts_where_the_clock_is_and_waits_before_it_plays_on() {
 fn autoplay_plays_the_rest_of_a_page_that_was_stepped_back() {
     let mut app = on_page(5);
 
-    press(&mut app, "[ [ a");
+    press(&mut app, "[ [");
+    app.start_loop();
     app.advance(60 * SECOND);
 
     assert_eq!((page(&app), app.is_animating()), (5, true));

@@ -34,7 +34,7 @@ impl Comparison {
             title: rows[0].to_owned(),
             sentences: sentences.collect(),
             names: numbered_name.captures_iter(rows[top]).map(|found| found[1].trim().to_owned()).collect(),
-            verdicts: rows[bottom + 1].chars().filter(|glyph| "✓×◆○?".contains(*glyph)).collect(),
+            verdicts: rows[bottom + 1].chars().filter(|glyph| "✓×◆○?!".contains(*glyph)).collect(),
             shown: shown.clone(),
         }
     }

@@ -279,8 +279,7 @@ fn no_way_into_it_reveals_the_answer_to_an_open_question() {
 #[test]
 fn on_the_last_page_it_asks_about_the_selected_run() {
     let mut app = lesson();
-    // The first visit ends the offer to undo `End`, which changes the hints.
-    press(&mut app, "End ↓ x Esc");
+    press(&mut app, "End ↓");
     let page = screen(&app);
     press(&mut app, "x");
     assert!(screen(&app).contains("pinned key × late-commit"), "{}", screen(&app));

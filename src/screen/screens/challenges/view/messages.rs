@@ -68,7 +68,7 @@ pub(super) fn hint(challenge: &Challenge, open: &OpenChallenge) -> Option<(Style
     // The number counts from 1, and is 0 while no hint is shown.
     let hint_number = open.hints;
     let hint = challenge.hints.get(hint_number.checked_sub(1)?)?;
-    Some((StyleRole::HINT, format!("Hint {hint_number} of {}: {hint}", challenge.hints.len())))
+    Some((StyleRole::Hint, format!("Hint {hint_number} of {}: {hint}", challenge.hints.len())))
 }
 
 /// The feedback on the latest solution, or else the current hint, or else the keys that help.
