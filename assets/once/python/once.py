@@ -1001,7 +1001,7 @@ def _parse(row: _Row) -> Operation:
     if response := known["response"]:
         names = ("body", "retry_after_seconds", "final", "running")
         known["response"] = Response(response["status"], **{name: response[name] for name in names if name in response})
-    operation = Operation(**known, state=cast(State, row.state))
+    operation = Operation(**known, state=row.state)
     return _recover_decision(operation if "revision" in fields else _upgrade(operation, fields["open_attempts"]))
 
 
