@@ -1,5 +1,6 @@
 // Calls create_charge once through @ai-sdk/mcp, with the retries of that package turned on.
-import { createMCPClient } from "@ai-sdk/mcp";
+// An argument names the package instead, if it is installed under an alias.
+const { createMCPClient } = await import(process.argv[2] ?? "@ai-sdk/mcp");
 
 const transport = { type: "http", url: process.env.RETRYSCOPE_MCP_URL };
 const client = await createMCPClient({ transport, maxRetries: 2 });

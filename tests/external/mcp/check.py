@@ -119,10 +119,15 @@ def check_resumption() -> None:
 
 
 def check_http_errors() -> None:
-    """@ai-sdk/mcp retries an HTTP error, but not a tool error."""
-    for errors, expected in [("http", Outcome(2, "completed")), ("result", Outcome(1, "failed"))]:
-        run = run_client("error-after", "--errors", errors, "--", "node", f"{HERE}/ai-sdk.mjs")
-        expect(f"@ai-sdk/mcp with --errors {errors}", outcome(run), expected)
+    """@ai-sdk/mcp 1.0.102 retries an HTTP error, but not a tool error. The latest version retries neither."""
+    for package, errors, expected in [
+        ("ai-sdk-mcp-1", "http", Outcome(2, "completed")),
+        ("ai-sdk-mcp-1", "result", Outcome(1, "failed")),
+        ("@ai-sdk/mcp", "http", Outcome(1, "failed")),
+        ("@ai-sdk/mcp", "result", Outcome(1, "failed")),
+    ]:
+        run = run_client("error-after", "--errors", errors, "--", "node", f"{HERE}/ai-sdk.mjs", package)
+        expect(f"{package} with --errors {errors}", outcome(run), expected)
 
 
 def check_inspector() -> None:
