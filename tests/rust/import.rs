@@ -27,6 +27,7 @@ mod orphan_spans;
 mod orphans;
 mod policy;
 mod properties;
+mod resends;
 mod round_trip;
 mod running_commands;
 mod same_verdict;

@@ -13,7 +13,8 @@ use crate::evidence::json_size::{OBJECTS_MAX, VALUES_MAX};
 
 /// The most different writes that are examined in one command line.
 pub(super) const WRITES_MAX: usize = 16;
-/// How deeply commands may be nested in other commands, by a wrapper such as `sudo` or a substitution `$(...)`.
+/// How deeply commands may be nested in other commands, by a wrapper such as `sudo`, a substitution `$(...)`, a
+/// function or a loop.
 pub(super) const SHELL_DEPTH_MAX: usize = 8;
 /// How many words and operators one command line may have.
 pub(super) const TOKENS_MAX: usize = 500_000;
@@ -78,7 +79,7 @@ impl Display for Limit {
         match self {
             Self::Writes => write!(f, "{WRITES_MAX} writes in one command line"),
             Self::WritesInSpan => f.write_str("one write in the command line of a span"),
-            Self::ShellDepth => write!(f, "{SHELL_DEPTH_MAX} nested wrappers or substitutions"),
+            Self::ShellDepth => write!(f, "{SHELL_DEPTH_MAX} nested wrappers, substitutions or loops"),
             Self::Tokens => write!(f, "{} words in one command line", thousands(TOKENS_MAX as u64)),
             Self::Clients => write!(f, "{CLIENTS_MAX} client programs among the arguments of one command"),
             Self::Expansion => {

@@ -61,16 +61,16 @@ fn any_try_of_curl_that_may_have_had_an_effect_fails_the_check_although_the_last
     let page = |title| format!("<html>\n<head><title>{title}</title></head>\n</html>\n");
     let error = |status| format!("curl: (22) The requested URL returned error: {status}\n{CURL_WARNING}");
     for (options, earlier_tries, expected) in [
-        ("-si", "HTTP/1.1 502 Bad Gateway\r\n\r\nHTTP/1.1 201 Created\r\n\r\n".to_owned(), 2),
-        ("-si", "HTTP/2 429 \r\n\r\n{}HTTP/2 504 \r\n\r\nHTTP/2 201 \r\n\r\n".to_owned(), 2),
-        ("-si", "HTTP/2 429 \r\n\r\nHTTP/2 201 \r\n\r\n".to_owned(), 0),
-        ("-si", "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 201 Created\r\nKeep-Alive: timeout=5\r\n\r\n".to_owned(), 0),
+        ("-sSi", "HTTP/1.1 502 Bad Gateway\r\n\r\nHTTP/1.1 201 Created\r\n\r\n".to_owned(), 2),
+        ("-sSi", "HTTP/2 429 \r\n\r\n{}HTTP/2 504 \r\n\r\nHTTP/2 201 \r\n\r\n".to_owned(), 2),
+        ("-sSi", "HTTP/2 429 \r\n\r\nHTTP/2 201 \r\n\r\n".to_owned(), 0),
+        ("-sSi", "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 201 Created\r\nKeep-Alive: timeout=5\r\n\r\n".to_owned(), 0),
         ("-sv", "< HTTP/1.1 502 Bad Gateway\n< HTTP/1.1 201 Created\n".to_owned(), 2),
         ("-sv", "* Operation timed out after 1000 milliseconds with 0 bytes received\n".to_owned(), 2),
-        ("-s", page("502 Bad Gateway"), 2),
-        ("-s", page("Top 500 songs"), 0),
-        ("-s", r#"{"error":"502 Bad Gateway"}"#.to_owned(), 2),
-        ("-s", "{\"id\":\"t1\",\"title\":\"Login timed out\"}\n".to_owned(), 0),
+        ("-sS", page("502 Bad Gateway"), 2),
+        ("-sS", page("Top 500 songs"), 0),
+        ("-sS", r#"{"error":"502 Bad Gateway"}"#.to_owned(), 2),
+        ("-sS", "{\"id\":\"t1\",\"title\":\"Login timed out\"}\n".to_owned(), 0),
         ("", CURL_WARNING.to_owned(), 2),
         ("", page("429 Too Many Requests") + CURL_WARNING, 0),
         ("", format!(r#"{{"error":"rate limit exceeded"}}{CURL_WARNING}"#), 0),
@@ -96,7 +96,7 @@ fn the_report_names_curls_own_retry_as_the_cause() {
 
     let report = text(&log);
 
-    assert_contains(&report, &["curl's --retry may have sent it again", "no other write"]);
+    assert_contains(&report, &["the command may have sent it again", "no other write"]);
     assert_eq!(import_json(&log)["openCalls"][0]["kind"], "write");
 }
 

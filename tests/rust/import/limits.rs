@@ -47,7 +47,7 @@ fn a_write_is_found_up_to_each_limit_of_a_command_and_reported_beyond_it() {
         (|count| format!("{}{WRITE}", "eval ".repeat(count)), 8, "8 nested wrappers"),
         (|count| format!("{}{WRITE}{}", "echo \"$(".repeat(count), ")\"".repeat(count)), 8, "8 nested wrappers"),
         (|count| format!("{}{WRITE}", numbered(count - 1, "gh issue comment ", " -b hi; ")), 16, "16 writes"),
-        (|count| format!("retry {}{WRITE}", "--tag wget ".repeat(count - 1)), 12, "12 client programs"),
+        (|count| format!("chronic {}{WRITE}", "--tag wget ".repeat(count - 1)), 12, "12 client programs"),
         (|count| format!("A=x; {}G=gh; $G issue create --title Fence", "A=$A$A; ".repeat(count)), 11, "variables"),
     ];
     for (line, most, limit) in cases {
@@ -78,7 +78,7 @@ fn a_call_that_is_not_selected_reaches_no_limit() {
 #[test]
 fn long_commands_are_read_in_full() {
     assert_found(&retried(&format!("echo {}{}; {WRITE}", "x".repeat(150_000), "|cat".repeat(37_500))));
-    assert_found(&retried(&format!("retry {}{WRITE}", "--flag ".repeat(100))));
+    assert_found(&retried(&format!("chronic {}{WRITE}", "--flag ".repeat(100))));
     assert_found(&retried(&format!("A={}; echo $A $A; G=gh; $G issue create --title Fence", "x".repeat(300_000))));
     let script = format!("psql -c '{}INSERT INTO t VALUES (1)'", "SELECT a, b FROM t; ".repeat(1_000));
     assert_found(&chat(&[bash(&script, TIMEOUT), bash(&script, "INSERT 0 1")]));

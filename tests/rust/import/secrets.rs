@@ -47,6 +47,17 @@ const TEXTS: &[&str] = &[
     "export STRIPE_KEY=\"DUMMY\" AWS_SECRET_ACCESS_KEY=DUMMY2",
     "tool --password DUMMY --api-key=DUMMY2 --client-secret 'a DUMMY'",
     "mysql -u root -pDUMMY shop",
+    "s = smtplib.SMTP('m'); s.login('ann','DUMMY')",
+    r#"imap.login(user(1), "a, DUMMY")"#,
+    "p = 'DUMMY'; ftp.login(user, p)",
+    r#"T=DUMMY; curl -H "Authorization: Bearer $T" shop.test"#,
+    r#"export a='DUMMY 1'; b=$a; curl -u "ann:${b}" shop.test"#,
+    "P=DUMMY; mysql -p$P shop",
+    "echo DUMMY | sudo -S make install",
+    "echo DUMMY|sudo -kS make",
+    r"printf '%s\n' 'a DUMMY' | sudo -u app --stdin make",
+    r#"P=DUMMY; echo "$P" | sudo -S make"#,
+    "sudo -S make <<< 'DUMMY'",
     "mysql -p'a DUMMY' shop",
     "mysql -NBpDUMMY shop",
     "mysql -uapp -vvp'a DUMMY' shop",
@@ -220,5 +231,18 @@ proptest! {
     ]), 0..12)) {
         let input: Value = json!({"text": parts.concat(), "argv": parts});
         prop_assert_eq!(analyze(&retried("send", &input)).findings.len(), 1);
+    }
+}
+
+#[test]
+fn a_value_stays_visible_unless_its_use_shows_a_secret() {
+    for line in [
+        r#"T=ord_7Kq2; curl -H "Authorization: Bearer $TOKEN" -d order=$T shop.test"#,
+        "echo ord_7Kq2 | sudo curl -sS -d @- shop.test",
+        "echo ord_7Kq2; cat pw | sudo -S make",
+        "login('ann'), order('tea', 'ord_7Kq2')",
+        "sudo tee orders <<< ord_7Kq2",
+    ] {
+        assert_contains(&outputs(&retried("Bash", &json!({"command": line}))), &["ord_7Kq2"]);
     }
 }

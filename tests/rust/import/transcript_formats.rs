@@ -3,7 +3,9 @@
 use retryscope_tools::import::{FindingKind, KeyBehavior};
 use serde_json::{Value, json};
 
-use crate::import::harness::{analyze, analyze_with, assert_contains, import_json, retryscope, tally, text, verdicts};
+use crate::import::harness::{
+    analyze, analyze_with, assert_contains, fixture, import_json, retryscope, tally, text, verdicts,
+};
 
 const REPLY: &str = "Your order is placed.";
 
@@ -308,6 +310,48 @@ fn any_speaker_may_call_a_tool() {
 fn a_gemini_message_that_is_logged_again_is_one_call() {
     let message = json!({"id": "m1", "type": "gemini", "toolCalls": [{"id": "c1", "name": "pay", "args": {}, "status": "error", "resultDisplay": "timed out"}]});
     assert_eq!(verdicts(&format!("{message}\n{message}")), "1 unknown");
+}
+
+#[test]
+fn a_resumed_session_of_gemini_cli_with_one_call_passes() {
+    let analysis = analyze(&fixture("gemini-cli.jsonl"));
+
+    assert_eq!([analysis.summary.writes, analysis.summary.ambiguous_writes], [1, 0]);
+    assert_eq!(analysis.warnings, []);
+    assert!(!analysis.summary.is_incomplete());
+}
+
+#[test]
+fn the_labels_of_gemini_cli_hide_no_exit_code() {
+    let log = fixture("gemini-cli.jsonl").replace(r#"Output: {\"id\":\"ord_1\"}"#, r"Output: (empty)\nExit Code: 28");
+
+    assert_eq!(import_json(&log)["openCalls"][0]["result"], "Exit code 28");
+}
+
+#[test]
+fn a_gemini_result_or_patch_without_its_call_fails_the_check() {
+    let log = fixture("gemini-cli.jsonl");
+    for marker in [r#""type":"user","content":[{"functionResponse""#, "$patch"] {
+        let copy = log.lines().find(|line| line.contains(marker)).unwrap().replace("_0\"", "_1\"");
+
+        assert_eq!(retryscope(&["import", "-", "--check"], format!("{log}{copy}")).status, 2, "{marker}");
+    }
+}
+
+#[test]
+fn a_gemini_call_lasts_from_the_time_of_its_message_to_its_own() {
+    for (end, expected) in [("00.300", 0), ("02.000", 2)] {
+        let call = json!({
+            "id": "c1",
+            "name": "run_shell_command",
+            "args": {"command": "curl -s --retry 3 -d item=tea shop.test/orders"},
+            "timestamp": format!("2027-01-01T12:00:{end}Z"),
+            "resultDisplay": r#"{"id":1}"#,
+        });
+        let message = json!({"id": "m1", "type": "gemini", "timestamp": "2027-01-01T12:00:00Z", "toolCalls": [call]});
+
+        assert_eq!(retryscope(&["import", "-", "--check"], message.to_string()).status, expected, "{end}");
+    }
 }
 
 /// Older Langfuse SDKs have no observation type for tools.

@@ -195,7 +195,10 @@ fn stated_failure(sentence: &str) -> Option<Reason> {
     // "Request timeout set to 30" describes a setting, so its "timeout" is dropped.
     matches.drop_weaker_overlaps(PhraseList::Setting, &[PhraseList::Timeout, PhraseList::BareTimeout]);
     let explicit = explicit_failure::find(&matches);
-    let bare_timeout = matches.has(PhraseList::BareTimeout).then_some(Reason::Timeout);
+    // In "command not found: timeout", the word is the name of a program that did not start.
+    let names_program = matches.has(PhraseList::NotStarted);
+    let bare_timeout = if names_program { Reason::ProgramNotStarted } else { Reason::Timeout };
+    let bare_timeout = matches.has(PhraseList::BareTimeout).then_some(bare_timeout);
     [explicit, bare_timeout].into_iter().flatten().max()
 }
 

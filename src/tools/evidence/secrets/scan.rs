@@ -7,11 +7,16 @@
 //! In `curl -H "Authorization: Bearer abc" /orders`, the word `Authorization` names a secret, its value is
 //! `Bearer abc`, and the credential in that value is `abc`.
 //!
+//! A value may also be known only [by its use](by_use), as in `T=abc; curl -H "Authorization: Bearer $T"`.
+//!
 //! In an address such as `https://ann:abc@host` or `ann:abc@host`, the whole login `ann:abc` is secret.
 //!
 //! Throughout, `before` and `after` are the whole text on each side of the current word.
 
+mod by_use;
 mod values;
+
+use std::collections::HashSet;
 
 use self::values::{leading_quotation, leading_value, leading_word, take_until, value_after_name};
 use super::names::{self, Secrecy};
@@ -26,6 +31,8 @@ const SCHEMES: &str = "bearer basic token digest negotiate apikey bot key oauth"
 const TOKEN_PREFIXES: &str = "sk- sk_ rk_ whsec_ ghp_ gho_ ghs_ ghu_ ghr_ github_pat_ glpat- xox xapp- AKIA ASIA AIza ya29. \
     eyJ npm_ pypi- hf_ SG. shpat_ ntn_ secret_ sbp_";
 const TOKEN_BYTES_MIN: usize = 16;
+/// Through how many variables a secret is followed. `A=abc; B=$A; curl -u "ann:$B"` has two.
+const VARIABLE_CHAIN_MAX: usize = 3;
 
 /// The words of a path after which a token lets anyone in, as in `/reset-password/TOKEN`.
 const ACCESS_WORDS: &str = "reset password invite invites invitation invitations magic verify confirm activate \
@@ -39,14 +46,42 @@ pub(super) fn find_secrets(text: &str) -> Vec<&str> {
         return Vec::new();
     }
 
-    let pipes_password = text.contains("--password-stdin") || text.contains("--with-token");
-    let mut scanner = Scanner { text, options: CommandOptions::default(), is_in_access_path: false, pipes_password };
+    // A variable is assigned before its use, so the text is scanned again if a secret has been in a new variable.
+    let mut variables = HashSet::new();
+    let mut secrets = Vec::new();
+    for _ in 0..=VARIABLE_CHAIN_MAX {
+        let known_count = variables.len();
+        secrets = scan(text, &mut variables);
+        if variables.len() == known_count {
+            break;
+        }
+    }
+    secrets
+}
+
+/// `variables` are the names of the variables that hold a secret. The scan adds those that it finds.
+fn scan<'a>(text: &'a str, variables: &mut HashSet<&'a str>) -> Vec<&'a str> {
+    let mut scanner = Scanner {
+        text,
+        options: CommandOptions::default(),
+        is_in_access_path: false,
+        pipes_password: text.contains("--password-stdin") || text.contains("--with-token"),
+        has_sudo: text.contains("sudo"),
+    };
     let mut secrets = Vec::new();
     let mut end = 0;
     while let Some(word) = first_word(&text[end..]) {
         scanner.advance_to(word, end);
-        let attached = scanner.attached_secret(word).and_then(credential);
-        let introduced = scanner.secret_at(word).and_then(credential);
+        let after = &text[offset(text, word) + word.len()..];
+        let attached = scanner.attached_secret(word);
+        let assigned = if variables.contains(word) { by_use::assigned_value(after) } else { None };
+        let sudo_password = if scanner.has_sudo { by_use::sudo_password(text, word) } else { None };
+        let introduced = assigned.or(sudo_password).or_else(|| scanner.secret_at(word));
+
+        variables.extend(attached.into_iter().chain(introduced).flat_map(by_use::variables_in));
+        variables.extend(by_use::password_variable(word, after));
+        let attached = attached.and_then(credential);
+        let introduced = introduced.and_then(credential);
 
         // Both are found in `login -password abc`, which may also be `-p` with the value `assword`.
         for secret in attached.into_iter().chain(introduced) {
@@ -119,6 +154,7 @@ struct Scanner<'a> {
     is_in_access_path: bool,
     /// Whether a program in the text reads a password from its standard input.
     pipes_password: bool,
+    has_sudo: bool,
 }
 
 impl<'a> Scanner<'a> {
@@ -154,6 +190,9 @@ impl<'a> Scanner<'a> {
         } else if word == "Bearer" {
             // The token may be in a quotation of its own, as in the shell's `'Bearer '"abc"`.
             Some(leading_word(after.strip_prefix(' ')?.trim_start_matches(QUOTES)))
+        } else if let Some(password) = by_use::password_argument(word, after).and_then(leading_quotation) {
+            // `smtp.login('USER', 'PASSWORD')`.
+            Some(password)
         } else if let Some(secret) = named_secret(before, word, after) {
             // `password=PASSWORD`.
             Some(secret)

@@ -4,19 +4,19 @@ use super::code;
 use super::syntax::{Command, StandardInput};
 use crate::import::spans::sql;
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(in crate::import) struct WriteOrigin(Origin);
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 enum Origin {
     Command { words: Vec<String>, input: Option<String> },
     Code(String),
 }
 
 impl WriteOrigin {
-    pub(super) fn command(command: Command) -> Self {
+    pub(super) fn command(command: &Command) -> Self {
         let input = command.input.as_ref().and_then(StandardInput::text).map(str::to_owned);
-        Self(Origin::Command { words: command.words, input })
+        Self(Origin::Command { words: command.words.clone(), input })
     }
 
     pub(super) fn code(code: &str) -> Self {

@@ -44,7 +44,7 @@ pub(super) fn is_script_runner(program: &str) -> bool {
     is_interpreter(program) || is_task_runner(program)
 }
 
-fn is_interpreter(program: &str) -> bool {
+pub(super) fn is_interpreter(program: &str) -> bool {
     words::list_contains(INTERPRETERS, without_version(program))
 }
 

@@ -64,6 +64,7 @@ pub(super) fn as_one_read(source: &SourceText) -> CommandWrite {
         credential_headers: compared.credential_headers,
         place_in_command: PlaceInCommand::new(ProgramKind::Client),
         origin: None,
+        later_tries: Vec::new(),
     }
 }
 

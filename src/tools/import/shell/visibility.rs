@@ -4,6 +4,7 @@
 //! of the output. But after `curl ... > out; head -5 out`, such a number may be a part of the body.
 
 use super::syntax::{Command, Separator};
+use crate::evidence::words;
 
 const HEAD_DEFAULT_LINES: usize = 10;
 
@@ -40,6 +41,35 @@ impl OutputVisibility {
             Self::FirstLines(limit) => head_seems_to_show_status(printed, limit),
             Self::PrintedToEnd => true,
         }
+    }
+}
+
+/// What a line may print besides the output of a write, from least to most.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::import) enum OtherOutput {
+    #[default]
+    Nothing,
+    /// Text such as that of `echo "Try $i"`, which is no JSON.
+    Messages,
+    Anything,
+}
+
+impl OtherOutput {
+    /// What a command may print. It is no wrapper.
+    pub(super) fn of(command: &Command) -> Self {
+        const SILENT_PROGRAMS: &str =
+            "sleep wait true false : test [ [[ break continue exit return shift read let set cd mkdir rm done fi esac";
+        let program = &command.words[0];
+        if command.is_substituted
+            || command.final_output_file.is_some()
+            || words::list_contains(SILENT_PROGRAMS, program)
+        {
+            return Self::Nothing;
+        }
+        // A substitution may hold the response to another request.
+        let may_be_json = |word: &String| word.starts_with(['{', '$']) || word.contains("{\"") || word.contains("$(");
+        let is_message = matches!(program.as_str(), "echo" | "printf") && !command.words.iter().any(may_be_json);
+        if is_message { Self::Messages } else { Self::Anything }
     }
 }
 

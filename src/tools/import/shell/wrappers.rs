@@ -150,7 +150,34 @@ fn after_exec_or_run(arguments: &[String]) -> Option<&[String]> {
     Some(&arguments[position + 1..])
 }
 
-/// Treats an unknown program as a wrapper if its arguments hold a client that writes, as in `retry curl ...`.
+/// The command that a wrapper such as `retry -t 3 ./pay.sh` runs. Its options are unknown, so each number is taken for
+/// a value. `None` if the operands do not start like a command, as in `./retry_payments.sh march`.
+pub(super) fn retried_command(command: &Command) -> Option<InnerSource> {
+    let arguments = command.words.get(1..)?;
+    let is_setting = |word: &String| word.starts_with(|letter: char| letter == '-' || letter.is_ascii_digit());
+    let start = match arguments.iter().position(|word| word == "--") {
+        Some(separator) => separator + 1,
+        None => arguments.iter().position(|word| !is_setting(word))?,
+    };
+    let inner = &arguments[start..];
+
+    let program = inner.first()?.split_whitespace().next()?;
+    let is_program = programs::is_client(program)
+        || scripts::is_script_runner(scripts::base_name(program))
+        || scripts::has_script_extension(program)
+        || (program.starts_with("./") && !scripts::base_name(program).contains('.'));
+    if !is_program && scripts::has_script_extension(&command.words[0]) {
+        return None;
+    }
+    Some(match inner {
+        [line] => InnerSource::Line(line.clone()),
+        _ if is_program || !inner.iter().any(|word| programs::is_client(word)) => InnerSource::Command(inner.to_vec()),
+        // The client follows an operand of the wrapper's own, where `known_program_in_arguments` finds it.
+        _ => return None,
+    })
+}
+
+/// Treats an unknown program as a wrapper if its arguments hold a client that writes, as in `chronic curl ...`.
 /// A *client* is a program that is known to call a server, such as `curl`, `psql` or `gh`.
 pub(super) fn known_program_in_arguments(command: &Command) -> Result<Option<InnerSource>, Limit> {
     let Some((program, arguments)) = command.words.split_first() else { return Ok(None) };

@@ -142,7 +142,7 @@ impl Span {
         let argument_bytes = request.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
         let result_bytes = request.result_excerpt.as_deref().map_or(0, str::len);
         let id_bytes = request.response.as_ref().map_or(0, |response| response.counted_bytes());
-        let sql_bytes = request.sql.as_ref().map_or(0, |sql| sql.counted_bytes());
+        let sql_bytes = request.statements.as_ref().map_or(0, |statements| statements.counted_bytes());
         MemoryUsage { base_weight, text_bytes: name_bytes + sql_bytes + argument_bytes + result_bytes + id_bytes }
     }
 

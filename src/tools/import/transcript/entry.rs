@@ -64,6 +64,8 @@ pub(super) struct ToolResult {
     /// Whether it has no id, and answers the call just before it.
     pub is_for_latest_call: bool,
     pub duration_ns: Option<u64>,
+    /// When the call ended, if its record has the time of its start instead.
+    pub finished_at_ns: Option<u64>,
     /// Whether it has too many nested wrappers, such as `{"content": ...}`, to remove them all from `text`.
     pub is_too_deep: bool,
 }

@@ -121,7 +121,11 @@ pub(super) fn without_gemini_labels(output: &str, is_command: bool) -> Value {
     // Gemini CLI escapes any closing tag in a block, so each piece has one block, and its first tag is Gemini's.
     let mut pieces: Vec<&str> = output.split("\n</untrusted_context>").collect();
     let after_last_block = pieces.pop().unwrap_or_default();
-    let blocks = pieces.into_iter().map(|piece| piece.replacen("<untrusted_context>\n", "", 1));
+    let blocks = pieces.into_iter().map(|piece| {
+        // The tag may have attributes, such as `source="shell_remote"`.
+        let (before, from_tag) = piece.split_once("<untrusted_context").unwrap_or_default();
+        from_tag.split_once(">\n").map_or_else(|| piece.to_owned(), |(_, block)| format!("{before}{block}"))
+    });
     let text = blocks.collect::<String>() + after_last_block;
 
     let command = if is_command { gemini_command_output(&text) } else { None };

@@ -81,9 +81,12 @@ impl UnreadCalls {
         self.unread_without_id += calls_without_id.min(unread_count);
     }
 
-    /// The number of unread calls, once the whole file has been added.
-    pub(super) fn count(&self) -> usize {
-        let unread_with_id = self.candidate_ids.difference(&self.read_ids).count();
+    /// The number of unread calls, once the whole file has been added. `renamed_ids` are the logged ids of the calls
+    /// that a reader returned under another id.
+    pub(super) fn count(&self, renamed_ids: impl Iterator<Item = Fingerprint>) -> usize {
+        let renamed_ids: HashSet<Fingerprint> = renamed_ids.collect();
+        let unread_with_id =
+            self.candidate_ids.difference(&self.read_ids).filter(|id| !renamed_ids.contains(id)).count();
         let unread = unread_with_id + self.unread_without_id;
         let has_read_any_call = !self.read_ids.is_empty();
         if has_read_any_call {

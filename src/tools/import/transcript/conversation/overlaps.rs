@@ -57,8 +57,12 @@ fn drop_tasks_with_same_tool_calls(
     let mut seen = HashSet::new();
     tasks.filter(move |(task, origin)| {
         // Another conversation may yet settle an open call by its key, so the keys must be equal too.
-        let open: Vec<_> =
-            unsettled_calls(task).into_iter().map(|index| (index, task.calls[index].key.text())).collect();
+        // A write that its line may have resent fails a check, which another open call of that line need not.
+        let facts = |index: usize| {
+            let call = &task.calls[index];
+            (index, call.key.text(), call.context.as_ref().is_some_and(|context| context.may_have_resent))
+        };
+        let open: Vec<_> = unsettled_calls(task).into_iter().map(facts).collect();
         seen.insert((origin.tool_calls.clone(), has_finding(task), Fingerprint::of(open)))
     })
 }

@@ -1,0 +1,103 @@
+//! Finds the secrets that have no telling name, but whose use shows what they are.
+//!
+//! | Use | Example |
+//! |---|---|
+//! | The second argument of a login | `smtp.login('ann', 'abc')` |
+//! | A variable that stands in the place of a secret | `T=abc; curl -H "Authorization: Bearer $T"` |
+//! | The input of `sudo -S` | `echo abc \| sudo -S make` |
+
+use super::values::{leading_quotation, leading_value, take_until};
+use super::{QUOTES, offset, until_token_limit};
+use crate::evidence::words;
+
+/// Functions that take a user's name and then a password, without punctuation.
+const LOGIN_FUNCTIONS: &str =
+    "login signin authenticate basicauth httpbasicauth httpdigestauth setbasicauth simplebinds";
+
+/// The text from the second argument on, if `word` is a function such as `smtp.login`.
+pub(super) fn password_argument<'a>(word: &str, after: &'a str) -> Option<&'a str> {
+    let arguments = until_token_limit(after).strip_prefix('(')?;
+    if !words::list_contains(LOGIN_FUNCTIONS, &words::split(word.rsplit('.').next()?).concat()) {
+        return None;
+    }
+
+    let user_end = leading_quotation(arguments.trim_start()).map_or(0, |user| offset(arguments, user) + user.len());
+    let comma = user_end + arguments[user_end..].find([',', ';', '\n'])?;
+    let is_call_closed =
+        arguments[user_end..comma].matches(')').count() > arguments[user_end..comma].matches('(').count();
+    if is_call_closed {
+        return None;
+    }
+    Some(after["(".len() + comma..].strip_prefix(',')?.trim_start())
+}
+
+/// The `p` in `smtp.login('ann', p)`.
+pub(super) fn password_variable<'a>(word: &str, after: &'a str) -> Option<&'a str> {
+    let argument = password_argument(word, after)?;
+    let name = leading_name(argument);
+    argument[name.len()..].starts_with([')', ',']).then_some(name)
+}
+
+/// The names in `$T` and `ann:${P}`.
+pub(super) fn variables_in(value: &str) -> impl Iterator<Item = &str> {
+    value.split('$').skip(1).map(|rest| leading_name(rest.trim_start_matches('{'))).filter(|name| !name.is_empty())
+}
+
+/// The value in `T=VALUE` or `t = 'VALUE'`, given the text after the name. A command that fetches the value is no secret.
+pub(super) fn assigned_value(after_name: &str) -> Option<&str> {
+    if let Some(value) = after_name.strip_prefix(" = ") {
+        return leading_quotation(value);
+    }
+    let value = after_name.strip_prefix('=')?;
+    if value.trim_start_matches('"').starts_with("$(") { None } else { leading_value(value) }
+}
+
+/// The password that `echo` or `printf` pipes to `sudo -S`, or that follows its `<<<`. `word` is a slice of `text`.
+pub(super) fn sudo_password<'a>(text: &'a str, word: &'a str) -> Option<&'a str> {
+    const COMMAND_BYTES_MAX: usize = 512;
+    let (before, from_word) = text.split_at(offset(text, word));
+    let after = &from_word[word.len()..];
+    if matches!(word, "echo" | "printf") {
+        let mut arguments = after.strip_prefix(' ')?.trim_start();
+        // Skip an option of `echo`, or a format of `printf`.
+        if ["-n ", "-e ", "'%s", "\"%s", "%s"].iter().any(|start| arguments.starts_with(start)) {
+            arguments = until_token_limit(arguments).split_once(' ').map(|(first, _)| &arguments[first.len() + 1..])?;
+        }
+        let near = until_token_limit(arguments);
+        let value = leading_value(near)?;
+        let is_quoted = offset(near, value) > 0;
+        let password = if is_quoted { value } else { take_until(value, |letter| letter == '|') };
+        let rest = &near[offset(near, password) + password.len()..];
+        let (between, next_command) = rest.split_once('|')?;
+        return (!between.contains([';', '&', '\n']) && is_sudo_with_input(next_command)).then_some(password);
+    }
+
+    // A word directly after `<<<` starts the password, perhaps inside a quote.
+    let unquoted = before.strip_suffix('$').unwrap_or(before);
+    let unquoted = unquoted.strip_suffix(QUOTES).unwrap_or(unquoted);
+    let command = unquoted.trim_end_matches(' ').strip_suffix("<<<")?;
+    let near = &command[command.ceil_char_boundary(command.len().saturating_sub(COMMAND_BYTES_MAX))..];
+    let is_sudo = is_sudo_with_input(&near[near.rfind("sudo")?..]);
+    if is_sudo { leading_value(&text[unquoted.len()..]) } else { None }
+}
+
+/// Whether a command starts like `sudo -S` or `sudo -k -u app --stdin`.
+fn is_sudo_with_input(command: &str) -> bool {
+    const OPTION_WORDS_MAX: usize = 6;
+    let mut words = command.split_whitespace();
+    let reads_input = |word: &str| word == "--stdin" || (word.starts_with('-') && word.contains('S'));
+    let is_sudo = words.next().is_some_and(|program| program.ends_with("sudo"));
+
+    // The options end at the program, as in `sudo curl -sS`.
+    let mut may_be_value = false;
+    let mut options = words.take(OPTION_WORDS_MAX).take_while(|word| {
+        let is_option = word.starts_with('-') || may_be_value;
+        may_be_value = matches!(*word, "-u" | "-g" | "-p");
+        is_option
+    });
+    is_sudo && options.any(reads_input)
+}
+
+fn leading_name(text: &str) -> &str {
+    take_until(text, |letter| !letter.is_ascii_alphanumeric() && letter != '_')
+}
