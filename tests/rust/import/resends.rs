@@ -76,6 +76,9 @@ fn a_line_that_resends_after_a_timeout_fails() {
         "for i in $(seq 3); do echo try $i; POST -o out$i --max-time $i && exit; done",
         "for ((i = 0; i < 3; i++)); do POST && break; done",
         "until POST; do sleep 1; done",
+        "time for i in 1 2 3; do ATTEMPT=$i POST && break; done",
+        "for i in 1 2 3; do curl --max-time $((i * 5)) -d item=tea $URL && break; done",
+        "send() ( POST ); until send; do sleep 1; done",
         "while ! POST; do read -p 'Again?' answer; done",
         "n=0; while [ $n -lt 3 ]; do POST && break; n=$((n + 1)); sleep $n; done",
         "ok=0; for i in 1 2 3; do [ $ok = 1 ] || { POST && ok=1; }; done",
@@ -119,6 +122,9 @@ fn a_line_that_sends_each_write_once_passes() {
         "for id in 7 8; do ORDER=$id ./send_invoice.sh || break; done",
         "for id in 7 8; do bash -c \"POST -d order=$id\" || break; done",
         "for host in a b; do ssh $host ./send_invoice.sh || break; done",
+        "for repo in a b; do (cd $repo && gh pr create --fill) || break; done",
+        "for name in a b; do psql -d $name -c 'INSERT INTO t VALUES (1)' || break; done",
+        "for id in 7 8; do POST --url-query order=$id || break; done",
         "for tenant in a b; do POST -H \"X-Tenant: $tenant\"; done",
         "for i in 1 2 3; do POST -d ref=$(uuidgen); done",
         "while read -r id; do POST -d order=$id; done < ids.txt",
@@ -221,7 +227,9 @@ fn each_piece_of_the_output_is_read_like_a_result() {
         ("* Empty reply from server\n", false),
         ("HTTP request sent, awaiting response... 429 Too Many Requests\nRetrying.\n", true),
         (&format!("{many_lines}{TIMEOUT}{many_lines}"), false),
+        ("Post \"https://api.github.com/graphql\": EOF\n", false),
         ("", true),
+        (r#"[{"id":1,"status":"timeout"}]"#, true),
         ("curl: (7) Failed to connect to shop.test port 443\n", true),
         ("curl: (22) The requested URL returned error: 429\n", true),
         ("{\n  \"id\": 1,\n  \"title\": \"Login timed out\"\n}", true),
@@ -229,6 +237,13 @@ fn each_piece_of_the_output_is_read_like_a_result() {
         ("Try 1 of 3, with a timeout of 5 s\n", true),
     ] {
         assert_eq!(passes(&[run("until POST; do :; done", &format!("{before}{ORDER}"))]), should_pass, "{before}");
+    }
+}
+
+#[test]
+fn a_script_may_report_a_try_by_its_status_alone() {
+    for (output, should_pass) in [("502\n201", false), ("attempt 1: 504\n201", false), ("Paid 500", true)] {
+        assert_eq!(passes(&[run("until ./payroll.sh; do :; done", output)]), should_pass, "{output}");
     }
 }
 

@@ -28,6 +28,11 @@ pub(super) fn status_in_status_line(line: &str) -> Option<u16> {
     version_and_status.split(' ').nth(1)?.parse().ok()
 }
 
+/// Whether a text starts like an object, or like a list of objects. Such a list is one response, and so one piece.
+pub(super) fn is_json(text: &str) -> bool {
+    text.strip_prefix('[').map_or(text, str::trim_start).starts_with('{')
+}
+
 fn is_header(line: &str) -> bool {
     let Some((name, _)) = line.split_once(':') else { return false };
     name != "curl" && name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '-')
@@ -48,7 +53,7 @@ impl<'a> Iterator for Pieces<'a> {
         let start = self.start;
         let rest = self.text.get(start..).filter(|rest| !rest.is_empty())?;
         self.start = self.text.len();
-        for (offset, mark) in rest.match_indices(['\n', '{']) {
+        for (offset, mark) in rest.match_indices(['\n', '{', '[']) {
             if mark == "\n" {
                 self.start = start + offset + 1;
                 break;
@@ -65,7 +70,7 @@ impl<'a> Iterator for Pieces<'a> {
 
 impl Pieces<'_> {
     fn object_length_at(&mut self, start: usize) -> Option<usize> {
-        if start < self.next_object_from {
+        if start < self.next_object_from || !is_json(&self.text[start..]) {
             return None;
         }
         let rest = &self.text[start..];

@@ -46,25 +46,29 @@ impl<'a> Functions<'a> {
 
 pub(super) struct Definition<'a> {
     pub name: &'a str,
-    /// The indices of the tokens between its braces.
+    /// The indices of the tokens between its brackets.
     pub body: Range<usize>,
 }
 
-/// The definitions `name() { ... }` and `function name { ... }`, by the index of their first token.
+/// The definitions `name() { ... }`, `name() ( ... )` and `function name { ... }`, by the index of their first token.
 pub(super) fn definitions<'a>(tokens: &'a [Token<'a>]) -> HashMap<usize, Definition<'a>> {
     let mut definitions = HashMap::new();
     let mut open_braces = Vec::new();
+    let mut open_parentheses = Vec::new();
     for (index, token) in tokens.iter().enumerate() {
-        match token.literal_text() {
-            Some("{") => open_braces.push(index),
-            Some("}") => {
-                if let Some(brace) = open_braces.pop()
-                    && let Some((start, name)) = header_at_end_of(&tokens[..brace])
-                {
-                    definitions.insert(start, Definition { name, body: brace + 1..index });
-                }
-            }
+        let mut opening = None;
+        match (token, token.literal_text()) {
+            (_, Some("{")) => open_braces.push(index),
+            (_, Some("}")) => opening = open_braces.pop(),
+            (Token::Control("("), _) => open_parentheses.push(index),
+            (Token::Control(")"), _) => opening = open_parentheses.pop(),
             _ => {}
+        }
+        // The `()` of a header is no body.
+        if let Some(opening) = opening.filter(|opening| opening + 1 < index)
+            && let Some((start, name)) = header_at_end_of(&tokens[..opening])
+        {
+            definitions.insert(start, Definition { name, body: opening + 1..index });
         }
     }
     definitions

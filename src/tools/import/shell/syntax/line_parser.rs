@@ -82,6 +82,10 @@ impl<'a> LineParser<'a> {
     fn add_word(&mut self, line: &mut PartialLine, word: &'a Word<'a>) {
         let (text, mut values) = self.expand(word, &mut line.finished);
         let Some(operator) = line.pending_redirection.take() else {
+            // Before a group, `time` is a reserved word and no wrapper.
+            if line.current.words == ["time"] && words::list_contains(NESTING, &text) {
+                line.current.words.clear();
+            }
             // `done` closes a loop only at the start of a command, and not in `echo done`.
             if line.current.words.last().is_none_or(|last| words::list_contains(PREFIXES, last)) {
                 self.open_or_close_group(line, &text);
@@ -106,7 +110,7 @@ impl<'a> LineParser<'a> {
             let name_and_contents = values.into_iter().map(|(_, value)| value).chain([contents]);
             line.current
                 .values
-                .extend(name_and_contents.map(|value| UsedValue { value, destination: Destination::Unseen }));
+                .extend(name_and_contents.map(|value| UsedValue { value, destination: Destination::File }));
         }
         line.finish_redirection(operator, text);
     }

@@ -21,6 +21,8 @@ pub(in crate::import::shell) enum Source {
     /// `$1`, `$@` and so on, in the call of a function at this position. The line's own are at 0.
     Arguments(Position),
     File(String),
+    /// The working directory.
+    Directory,
     /// The output of the command or substitution at this position.
     Output(Position),
 }

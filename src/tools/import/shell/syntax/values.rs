@@ -87,7 +87,7 @@ impl Values<'_> {
             let Destination::Word { index, .. } = &mut used.destination else { continue };
             if let Some(inputs) = inputs_by_word.get_mut(*index) {
                 inputs.push(used.value.clone());
-                used.destination = Destination::Unseen;
+                used.destination = Destination::Environment;
             } else {
                 *index -= length;
             }
@@ -105,11 +105,17 @@ impl Values<'_> {
 
     /// Handles a command without its prefix, and returns its output.
     pub(super) fn run(&mut self, command: &mut Command) -> Value {
+        if !depends_on_surroundings(command) {
+            command.values.retain(|used| used.destination != Destination::Environment);
+        } else if self.loops.depth() > 0 {
+            let value = Value { source: Source::Directory, generated_at: None };
+            command.values.push(UsedValue { value, destination: Destination::Environment });
+        }
         if self.loops.depth() > 0 {
             // `curl -d @body` and `cat body` read a file that the loop may have written.
             for word in &command.words[1..] {
                 let value = self.loops.read(file(word.rsplit('@').next().unwrap_or(word)));
-                command.values.push(UsedValue { value, destination: Destination::Unseen });
+                command.values.push(UsedValue { value, destination: Destination::File });
             }
         }
 
@@ -127,6 +133,7 @@ impl Values<'_> {
         let arguments = &command.words[1..];
         match program {
             "for" => self.open_for_loop(arguments.first(), &input),
+            "cd" | "pushd" => self.loops.assign(&Source::Directory, &[input]),
             "done" => self.loops.feed_last_loop(&input),
             "read" => {
                 // `read id < file` reads the same line in every round.
@@ -161,6 +168,12 @@ impl Values<'_> {
             self.loops.step_through(variable, 0);
         }
     }
+}
+
+/// False for a request whose words say all about it, so that neither its variables nor its directory matter.
+fn depends_on_surroundings(command: &Command) -> bool {
+    let names_file = |word: &String| word.contains('@') || word.contains("-file");
+    !matches!(command.words[0].as_str(), "curl" | "wget") || command.words.iter().any(names_file)
 }
 
 pub(super) fn file(path: &str) -> Source {
