@@ -229,7 +229,7 @@ fn each_piece_of_the_output_is_read_like_a_result() {
         (&format!("{many_lines}{TIMEOUT}{many_lines}"), false),
         ("Post \"https://api.github.com/graphql\": EOF\n", false),
         ("", true),
-        (r#"[{"id":1,"status":"timeout"}]"#, true),
+        (r#"[{"id":1,"title":"Login timed out"}]"#, true),
         ("curl: (7) Failed to connect to shop.test port 443\n", true),
         ("curl: (22) The requested URL returned error: 429\n", true),
         ("{\n  \"id\": 1,\n  \"title\": \"Login timed out\"\n}", true),
@@ -353,7 +353,7 @@ fn a_command_that_ran_again_is_open_after_a_failure_with_a_cause() {
         ("f() { local x; KEYED; }; case $1 in start) f;; *) exit 1;; esac", SHELL_TIMEOUT, true),
         ("timeout 60 ./payroll.sh", "Exit code 127\n(eval):1: command not found: timeout", true),
         ("timeout 60 ./payroll.sh | tail", "zsh: command not found: timeout", true),
-        ("timeout 60 POST | tail", "Exit code 127\nzsh:1: command not found: timeout", false),
+        ("timeout 60 POST | tail", "Exit code 127\nzsh:1: command not found: timeout", true),
         ("timeout 60 POST", "Exit code 127\nzsh:1: command not found: timeout", true),
         ("timeout 60 POST", "command not found: timeout", true),
     ] {
