@@ -198,6 +198,51 @@ fn a_narrow_stage_shows_both_hashed_keys_and_who_sent_them() {
 }
 
 #[test]
+fn the_advice_wraps_its_options_and_its_answers_on_a_phone() {
+    for size in effort::sampled([(44, 28), PHONES[0], PHONES[1]], 3) {
+        let mut phone = Phone::new(&SeatTemplate::new(&Challenges::default()), size);
+        phone.keys("Esc y");
+        // Each of the ten questions has at most six options.
+        for key in ["→ → → → → ↓"; 10].join(" ").split(' ') {
+            let shown = phone.text();
+            let (_title_bar, body) = shown.split_once('\n').expect("a title bar");
+            assert!(!body.contains('…'), "{shown}");
+            phone.keys(key);
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow: it judges a client"]
+fn the_advice_wraps_its_recipe_on_a_phone() {
+    for size in [(44, 28), PHONES[0], PHONES[1]] {
+        let mut phone = Phone::new(&SeatTemplate::new(&Challenges::default()), size);
+        phone.keys("Esc y = ← → =");
+        phone.search();
+        for _ in 0..20 {
+            if !phone.text().contains("save_outcome") {
+                phone.keys("Enter");
+            }
+        }
+        let shown = phone.text();
+        for part in ["key_lifetime):", "op.args):", "op.attempts == 1", "else ask_person(op))", "return op.outcome"] {
+            assert!(words(&shown).contains(part) && !shown.contains('…'), "{part}\n{shown}");
+        }
+    }
+}
+
+#[test]
+fn a_tap_on_the_second_row_of_an_option_chooses_it() {
+    let mut phone = Phone::new(&SeatTemplate::new(&Challenges::default()), (44, 28));
+    phone.keys("Esc y ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓");
+
+    let first_row = find(&phone.text(), "10 s, 2 SDK or proxy");
+    phone.seat.handle_input(&SeatInput::Tap(first_row.x, first_row.y + 1));
+
+    assert!(words(&phone.text()).contains("(x) 10 s, 2 SDK or proxy retries without a key"), "{}", phone.text());
+}
+
+#[test]
 fn every_screen_is_drawn_in_the_width_of_a_small_phone() {
     let mut phone = Phone::new(&SeatTemplate::new(&Challenges::default()), (44, 28));
     for (keys, part) in [
