@@ -136,7 +136,7 @@ fn describe(call: &UnresolvedCall) -> String {
     );
     let details = [
         ("arguments", Some(call.arguments.get())),
-        ("key", call.key.as_ref().map(|key| key.get())),
+        ("key", call.key.as_ref().map(guard::JsonText::get)),
         ("response", call.response.as_deref()),
     ];
     for (name, value) in details {
