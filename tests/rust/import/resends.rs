@@ -420,7 +420,7 @@ fn a_long_loop_and_a_long_output_take_memory_in_proportion() {
         let body = "x=$i; a=$(date); POST | cat 2>/dev/null; ".repeat(count);
         let output = format!("{}{}", r#"{"id":1}ok"#.repeat(count), r#"{"a":"#.repeat(count));
         let log = session(&[run(&format!("for i in 1 2; do until false; do {body} done; done"), &output)]);
-        allocation_counter::measure(|| assert!(analyze(&log).warnings.is_empty())).bytes_total
+        allocation_counter::measure(|| assert_eq!(analyze(&log).warnings.len(), 0)).bytes_total
     };
     // The first import also builds the reader's tables.
     allocated(1);

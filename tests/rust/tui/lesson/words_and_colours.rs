@@ -25,8 +25,9 @@ fn last_prepared_answer(mut app: App) -> App {
 fn the_last_prepared_answer_shows_failed_beside_an_effect_in_any_domain() {
     let task: Task = serde_json::from_str(SMS).expect("a task");
     let about_sms = start(LessonState::new(Lesson::about(&task).expect("a lesson")));
+    let talks = vec![lesson(), about_sms];
 
-    for (talk, fact) in [(lesson(), "although acme has paid."), (about_sms, "although the SMS was sent.")] {
+    for (talk, fact) in talks.into_iter().zip(["although acme has paid.", "although the SMS was sent."]) {
         let app = last_prepared_answer(talk);
 
         assert_eq!(app.trace().worst(), OutcomeKind::FalseFailure);
@@ -45,12 +46,12 @@ fn colour_of(app: &App, needle: &str) -> Color {
 
 #[test]
 fn unknown_has_one_colour_which_failed_and_resend_do_not_have() {
-    let mut apps = [page_named("No key at all"), page_named("The recipe"), last_prepared_answer(lesson())];
+    let mut apps = vec![page_named("No key at all"), page_named("The recipe"), last_prepared_answer(lesson())];
     for theme in [Theme::Dark, Theme::Light, Theme::HighContrast, Theme::Default] {
         for app in &mut apps {
             app.appearance_mut().theme = theme;
         }
-        let [no_key, recipe, giving_up] = &apps;
+        let [no_key, recipe, giving_up] = &apps[..] else { unreachable!() };
         let unknown = Appearance { theme, ..Appearance::default() }.style(StyleRole::Unknown).fg.expect("a colour");
 
         for (app, needle) in [(no_key, "◆"), (no_key, "◷"), (recipe, "◆")] {

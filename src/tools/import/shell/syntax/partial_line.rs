@@ -140,8 +140,8 @@ impl PartialLine {
         let mut marked_until = 0;
         for range in &self.hidden {
             let end = range.end.min(self.finished.len());
-            for index in range.start.max(marked_until)..end {
-                self.finished[index].hides_errors = true;
+            for command in self.finished.get_mut(range.start.max(marked_until)..end).unwrap_or_default() {
+                command.hides_errors = true;
             }
             marked_until = marked_until.max(end);
         }
