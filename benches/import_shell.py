@@ -28,7 +28,8 @@ SHAPES: dict[str, Callable[[int], tuple[str, str]]] = {
     "many calls of a function": lambda n: (f"send_order() {{ {POST}; }}; " + "send_order || " * n + "exit", ""),
     "many lines of output": lambda n: (LOOP, "Waiting for the shop to open its doors again, which may take long\n" * n * 2),
     "many objects on a line": lambda n: (LOOP, json.dumps({"id": 1, "note": "x" * 100}) * n * 2),
-    "unclosed objects": lambda n: (LOOP, '{"a":' * n * 40),
+    # The cost per byte rises once below 2 MB, so both sizes are at least that.
+    "unclosed objects": lambda n: (LOOP, '{"a":' * n * 80),
 }
 
 
