@@ -13,5 +13,5 @@ mod differential;
 mod machine;
 mod mcp;
 mod missing_key;
-mod run;
+pub(crate) mod run;
 mod service;

@@ -103,6 +103,7 @@ fn the_probe_report_keeps_its_fields() {
     let lab = Lab::start(&[]);
     let mut probe = program(releases::latest());
     probe.args(["probe", &format!("http://{}/charges", lab.address), "--data", PAYMENT, "--format", "json"]);
+    probe.args(crate::probe::run::NO_DEADLINES);
     let output = probe.args(["--count", "GET /charges", "--pointer", "/charges"]).output().unwrap();
     let release = releases::latest();
     let mut current: Value = serde_json::from_slice(&output.stdout).unwrap();
