@@ -214,6 +214,20 @@ fn the_warning_after_a_failover_quotes_nothing_and_leaves_the_result_to_the_firs
 }
 
 #[test]
+fn the_end_of_the_first_call_brings_no_second_warning_on_another_server() {
+    let setup = Setup::new();
+    let mut first = setup.start(&[]);
+    let request = first.times_out("send", &mail("hi"));
+    let mut second = setup.start_server("second", &[]);
+    assert_error(&second.intercepted("send", &mail("hi")), &[ONCE]);
+
+    first.respond(&request, &success("sent"));
+    first.assert_quiet();
+
+    assert!(second.forwards("send", &mail("hi")));
+}
+
+#[test]
 fn a_failover_is_suspected_for_ten_minutes_after_the_reply_or_the_clients_timeout() {
     for (ending, suspected_seconds) in [(Ending::Failed(HIDDEN_CAUSE), 600), (Ending::SucceededAfterTimeout, 659)] {
         for (seconds, warnings) in [(suspected_seconds - 1, 1), (suspected_seconds, 0)] {

@@ -60,6 +60,8 @@ pub(super) struct Request {
     known_when_made: ClientKnowledge,
     /// The writes whose results were already too stale to reuse when the client made this request.
     writes_already_outdated: WriteSet,
+    /// The writes that were among [`Observer::missed_writes`] when the client made this request, or while it waited.
+    missed_writes: WriteSet,
     /// Whether the server has run the tool for this request, and not only looked up its key.
     has_executed: bool,
     /// What the client learned from this request's reply, or from the lack of one.
@@ -122,6 +124,8 @@ pub(super) struct Observer {
     unknown_writes: WriteSet,
     /// The writes whose guard has crashed since it sent them.
     writes_of_dead_guards: WriteSet,
+    /// With two servers, the writes for which a request has ended without an outcome, unless a later one has got it.
+    missed_writes: WriteSet,
     /// The server has responded with a success.
     succeeded_writes: WriteSet,
     /// The failed writes that may be repeated without a warning, like "write file" once "create folder" has succeeded.
@@ -149,6 +153,7 @@ impl Observer {
             followed_writes: WriteSet::NONE,
             unknown_writes: WriteSet::NONE,
             writes_of_dead_guards: WriteSet::NONE,
+            missed_writes: WriteSet::NONE,
             succeeded_writes: WriteSet::NONE,
             running_writes: WriteSet::NONE,
             outdated_writes: WriteSet::NONE,

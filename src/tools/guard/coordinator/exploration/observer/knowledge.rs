@@ -167,6 +167,7 @@ impl Observer {
             if is_settled {
                 request.known_when_made = ClientKnowledge::default();
                 request.writes_already_outdated = WriteSet::NONE;
+                request.missed_writes = WriteSet::NONE;
                 request.has_executed = false;
             }
         }

@@ -50,7 +50,19 @@ impl Observer {
             // The reply is unread. After a timeout, the client keeps the doubt that was noted when it timed out.
             RequestStatus::TimedOut | RequestStatus::JustAnswered | RequestStatus::Done => {}
         }
+        self.forget_missed_writes(index);
         Ok(())
+    }
+
+    /// A write no longer counts as missed once the latest request for it has read a response.
+    fn forget_missed_writes(&mut self, answered_index: usize) {
+        let known = self.requests[answered_index].knowledge_gained;
+        let later_requests = &self.requests[answered_index + 1..];
+        self.missed_writes = self.missed_writes.filter(|write| {
+            let was_read =
+                [known.successes, known.apparent_failures, known.unclear_errors].iter().any(|set| set.contains(write));
+            !was_read || later_requests.iter().any(|request| self.is_identical(write, request))
+        });
     }
 
     /// Fails if the reply quotes a server that was started with other environment variables. The client of the
@@ -116,12 +128,13 @@ impl Observer {
             }
 
             // An unknown or resolved call, and any call under `--strict`, can cause more than this one warning.
-            let state = blocking.earlier.current_state;
-            if !is_on_other_server || matches!(state, State::Unknown | State::Applied) || self.setup.safety.is_strict {
+            let writes = self.writes_of_call(blocking.earlier.record.id);
+            let is_resolved = writes.any(|write| self.writes[write].resolution.is_some());
+            let is_unknown = blocking.earlier.current_state == State::Unknown;
+            if !is_on_other_server || is_unknown || is_resolved || self.setup.safety.is_strict {
                 continue;
             }
             let request = &self.requests[request_index];
-            let writes = self.writes_of_call(blocking.earlier.record.id);
             if blocking.reason.withheld_until > WithheldUntil::ClientWarnedTwice
                 || !writes.any(|write| self.may_warn_about_failover(write, request))
             {
@@ -131,13 +144,11 @@ impl Observer {
         Ok(())
     }
 
-    /// Whether the client may lack the outcome of this write on another server, and has had no warning about it.
+    /// Whether the client may lack the outcome of this write on another server.
     fn may_warn_about_failover(&self, write: usize, request: &Request) -> bool {
         let known = request.known_when_made;
-        let has_read_unclear_error = known.unclear_errors.contains(write);
-        let is_in_doubt = self.writes_of_dead_guards.contains(write)
-            || (self.client_knowledge(request.guard).ever_in_doubt.contains(write) && !has_read_unclear_error);
-        is_in_doubt && !known.warned_with_same_arguments.contains(write)
+        let has_read_result = known.successes.contains(write) || known.apparent_failures.contains(write);
+        request.missed_writes.contains(write) || (self.writes_of_dead_guards.contains(write) && !has_read_result)
     }
 
     /// The writes whose result the client learns from a warning, as in "Not sent, because call 7 succeeded".

@@ -30,6 +30,7 @@ impl Observer {
             known_when_made,
             // These writes must not answer this request.
             writes_already_outdated: self.outdated_writes,
+            missed_writes: self.missed_writes,
             has_executed: false,
             knowledge_gained: ClientKnowledge::default(),
         });
@@ -106,9 +107,24 @@ impl Observer {
         }
     }
 
+    /// Notes that a request for these writes has ended without their outcome. That matters only to another server.
+    pub(super) fn note_missed(&mut self, writes: WriteSet) {
+        if !self.setup.has_two_servers {
+            return;
+        }
+        self.missed_writes.extend(writes);
+        for request in &mut self.requests {
+            if matches!(request.status, RequestStatus::Waiting | RequestStatus::TimedOut) {
+                request.missed_writes.extend(writes);
+            }
+        }
+    }
+
     /// The client stops waiting for a request, and drops any result that was on its way.
     fn leave_without_outcome(&mut self, index: usize) {
         let identical = self.writes_identical_to(index);
+        self.note_missed(identical);
+
         let Request { known_when_made, knowledge_gained, .. } = &mut self.requests[index];
         // The client asked for the email "Hello", and any write of "Hello" may have served that request. All those
         // writes are now in doubt, except those for which the client had already read "sent".

@@ -1,7 +1,7 @@
 //! The simulated server of the [model checker](super::super). It has no real tool, and only notes the facts by which
 //! the guard is judged, such as which writes are [outdated](crate::guard).
 
-use super::{Observer, Request, RequestStatus, Write};
+use super::{Observer, Request, RequestStatus, Write, WriteSet};
 use crate::guard::record::CallId;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -96,6 +96,13 @@ impl Observer {
             is_rejected: false,
             failures_it_may_fix,
         });
+
+        // A request may time out before its guard sends it, or lets it join a call.
+        let has_timed_out =
+            |other: &Request| other.status == RequestStatus::TimedOut && self.is_identical(new_write, other);
+        if self.requests.iter().any(has_timed_out) {
+            self.note_missed(WriteSet::only(new_write));
+        }
         new_write
     }
 
