@@ -383,7 +383,8 @@ fn one_forward_key_reaches_the_last_page_of_the_lesson_or_the_quiz() {
             let start = speaker.page();
             let is_paused_question = speaker.says_paused() && start.is_some_and(|page| page.kind == PageKind::Question);
 
-            let has_arrived = (0..1_000).any(|_| {
+            // On a paused page, `→` steps one second, and one run of the quiz lasts for an hour.
+            let has_arrived = (0..5_000).any(|_| {
                 let wait = speaker.pick(&WAITS_MS).max(REST_MS + 1);
                 speaker.press_after(wait, name);
                 speaker.app.status_message().is_some_and(|message| format!("{message:?}").contains("last page"))

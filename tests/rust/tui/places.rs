@@ -49,7 +49,8 @@ const ROUTES: [Route; 23] = [
     (mid_talk, "x 2 Enter", &["Lesson", "Explore"]),
     // The summary replaces a prepared answer.
     (mid_talk, "A 2", &["Lesson", "Summary"]),
-    (lesson, "End ↓", &["Lesson", "Summary"]),
+    // F5 ends the offer to undo the jump. Some entries of the menu would end it too, which changes the hints.
+    (lesson, "End F5 ↓", &["Lesson", "Summary"]),
     (opened, "→ → →", &["Explore"]),
     (opened, "s ↓", &["Summary"]),
     (opened, "s ↓ Enter ]", &["Summary", "Explore"]),
@@ -94,8 +95,6 @@ fn esc_returns_to_every_place_from_every_entry_of_the_menu() {
         // The map has a run for each cell.
         app.set_terminal_size(Size::new(48, 16));
         press(&mut app, keys);
-        // The menu ends the offer to undo a jump, which changes the hints.
-        press_unchecked(&mut app, "m Esc");
         let before = settled(&mut app);
         let entries = MENU.iter().enumerate().filter(|(_, entry)| !exceptions.contains(entry));
         for (row, entry) in staggered(entries, 11, round) {
