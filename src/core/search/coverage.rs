@@ -22,7 +22,8 @@ use crate::model::spec::RunSpec;
 use crate::model::strategy::Verify;
 use crate::trace::{EventKind, Message, OutcomeKind, Payload};
 
-const UNMEASURED_ERROR: &str =
+/// An item of the list of untested things, which also says how to test it.
+pub(crate) const UNMEASURED_ERROR: &str =
     "errors after the effect at this service (probe with --count, and a --failing-data that writes before it fails)";
 
 /// The same bounds without the faults that deliver a request more than once: a copy, or a queue's redelivery

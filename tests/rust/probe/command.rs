@@ -243,7 +243,9 @@ fn a_resend_is_approved_on_a_condition_unless_an_error_after_the_effect_was_meas
 
         let advise = retryscope(&service, &["advise", "service.json", "--answer=retention=24h", "--format=text"]);
         let explore = retryscope(&service, &["explore", "service.json", "--faults=1"]);
+        let with_guess = retryscope(&service, &["advise", "service.json", "--format=text"]);
 
+        assert_eq!(with_guess.stdout.contains("--failing-data"), !is_measured, "{with_guess:?}");
         for run in [&advise, &explore] {
             let text = run.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
             assert_eq!(run.code, 0, "{run:?}");
