@@ -24,7 +24,8 @@ pub(super) enum Pass {
     RehearsalWithNewValues,
 }
 
-/// What a search or a rehearsal has met so far, besides the writes in its [`WriteList`].
+/// What a search or a rehearsal has met so far, besides the writes in its
+/// [`WriteList`](crate::import::shell::write_list::WriteList).
 #[derive(Default)]
 pub(super) struct Progress {
     pub sends: Vec<Sending>,
@@ -37,7 +38,7 @@ pub(super) struct Progress {
 /// One occurrence of a write, or of a script of the user's that may hide one.
 #[derive(Clone, Copy)]
 pub(super) struct Sending {
-    /// The index in the [`WriteList`]. `None` for a script.
+    /// The index in the [`WriteList`](crate::import::shell::write_list::WriteList). `None` for a script.
     pub write: Option<usize>,
     identity: Identity,
     /// Where the line first sent the same, if this is a copy.
