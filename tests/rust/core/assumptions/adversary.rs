@@ -244,6 +244,12 @@ fn whatever_breaks_an_approved_policy_violates_a_named_assumption() {
     let mut unexplained = Vec::new();
     for _ in 0..count {
         let policy = policies.new_tree(&mut random).unwrap().current();
+        // Judging two workers with jitter takes 30 s without optimisation, so only a thorough run does that.
+        let is_slow =
+            policy["strategy"]["backoff"]["jitter"].is_string() && policy.to_string().contains("second-worker");
+        if is_slow && !effort::is_thorough() {
+            continue;
+        }
         let Some(named) = approval(&policy) else { continue };
         approved += 1;
         for attack in breaks(&policy, ATTACKS_PER_POLICY, &mut random) {
