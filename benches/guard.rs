@@ -93,10 +93,11 @@ fn failed_calls(directory: &Path, rounds: usize) {
 /// Compares a write to a journal with this many failed calls of the same tool, half of them on other servers, and to an
 /// empty one.
 fn full_journal(directory: &Path, rounds: usize, calls: usize) {
-    // Making every call would take minutes, so a few real ones are copied, each with other arguments.
-    const COPY_CALLS: &str = "CREATE TEMP TABLE copies AS SELECT calls.* FROM calls, \
+    // Making every call would take minutes, so a few real ones are copied, each with other arguments. An ordinary
+    // error is not, because the next success deletes it.
+    const COPY_CALLS: &str = "CREATE TEMP TABLE copies AS SELECT calls.* FROM \
         (WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers LIMIT ?1) SELECT n FROM numbers) \
-        WHERE state != 'succeeded' LIMIT ?1";
+        CROSS JOIN calls WHERE state IN ('hidden-cause', 'unknown') LIMIT ?1";
     const INSERT_COPIES: &str = "UPDATE copies SET id = NULL, operation = hex(randomblob(16)), \
         server = iif(random() > 0, server, hex(randomblob(1))); \
         INSERT INTO calls SELECT * FROM copies";
@@ -114,6 +115,7 @@ fn full_journal(directory: &Path, rounds: usize, calls: usize) {
 
     let ratio = ratio_of_writes([Client::start(guard(&directory.join("empty.db"))), full], rounds);
     let stored: i64 = journal.query_row("SELECT count(*) FROM calls", [], |row| row.get(0)).expect("a count");
+    assert!(usize::try_from(stored).is_ok_and(|stored| stored >= calls), "only {stored} calls were kept");
     println!("a write with {stored} calls in the journal takes {ratio:.2} times as long as with an empty one");
 }
 
