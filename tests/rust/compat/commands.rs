@@ -17,7 +17,7 @@ struct Invocation {
 }
 
 /// Intended differences, as the release, a part of the command, and the changed fields.
-const CORRECTIONS: [(&str, &str, &[&str]); 12] = [
+const CORRECTIONS: [(&str, &str, &[&str]); 7] = [
     // The two releases spell this value differently in their output. Both spellings are still read.
     ("bb32724", "", &[r#".onExhausted: was "failed", is "fail""#]),
     // The second release judges each task separately.
@@ -29,38 +29,6 @@ const CORRECTIONS: [(&str, &str, &[&str]); 12] = [
     ("7bc0d075", "/17-", &[": was null"]),
     ("7bc0d075", "/19-", &[": was null"]),
     ("7bc0d075", "/21-", &[": was null"]),
-    // A false "failed" is forbidden by default, so the assumption behind it fails for a naive retry.
-    ("c728acd9", "explore", &[".forbid: was"]),
-    ("c728acd9", "explore --strategy naive-retry", &[".assumptions[3].failed: was false"]),
-    // An unanswered retention is a guess. The contract records that, and the recommended client sends once.
-    (
-        "c728acd9",
-        "advise --answer client-key=per-attempt",
-        &[
-            ".checklist: was",
-            r#".contract: was "keyed""#,
-            r#".recipe.strategy.keyLifetime: was "23h", is "0s""#,
-            r#".strategy.onRefused: was "fail", is "retry""#,
-            ".scenario.strategy.maxAttempts: was 3, is 1",
-        ],
-    ),
-    // The field only approximated `recipe`. Upgrading has the step.
-    ("a3f025d90", "advise", &[".scenario: removed"]),
-    // The questions and answers have the names that `--help` shows. Upgrading maps the earlier ones to them.
-    (
-        "53ded694e",
-        "advise",
-        &[
-            ".answers.kept: removed",
-            ".answers.running: removed",
-            ".answers.looks: removed",
-            ".answers.tries: removed",
-            ".answers.waits: removed",
-            ".answers.above: removed",
-            r#".answers.lookup: was "alike", is "by-arguments""#,
-            r#".answers.repeat: was "answer", is "replay""#,
-        ],
-    ),
 ];
 
 fn is_correction(release: &str, command: &str, change: &str) -> bool {

@@ -398,6 +398,23 @@ fn the_short_warnings_and_the_copies_of_a_released_journal_go_on_where_they_stop
     assert!(guard.forwards("order", &mail("copied")));
 }
 
+/// Release 0.2.2 wrote the fixture in the directory `/` with only the variable `PATH`, and was then killed. Both of its
+/// calls succeeded after a timeout, and it had warned about the second on another server. Never regenerate it.
+#[test]
+fn a_released_journal_remembers_which_failover_has_had_its_warning() {
+    const CALLS: &str = "SELECT json_array(id, tool, state, arguments, response, warnings, expires_at) FROM calls";
+    let setup = with_recent_fixture("journal-aefa62ed9.db");
+    let before = query(&setup, CALLS);
+    assert_eq!(before.len(), 2);
+
+    let mut second = start_like_fixture(&setup, &[], "second");
+
+    assert_eq!(query(&setup, CALLS), before);
+    assert_eq!(query(&setup, FORMAT), query(&with_unknown_call(), FORMAT));
+    assert_error(&second.intercepted("order", &mail("unwarned")), &["a server with another command", ONCE]);
+    assert!(second.forwards("send", &mail("warned")));
+}
+
 /// Release 6a7b9910 wrote the fixture in the directory `/` with only the variable `PATH`. The result of its one call
 /// has a field that the tool's output schema forbids. Never regenerate it.
 #[test]

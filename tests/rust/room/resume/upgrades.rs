@@ -1,16 +1,16 @@
 //! A workshop resumes although the program or the lesson's file has changed.
 //!
-//! 6a7b9910 saved the first format, 8bba9724 and 4dd6dff7 the second, and 5bb2a00f the third, which 563d978f and
-//! a3f025d90 extended. 53ded694e saved it too. In the workshop of 8bba9724, three phones have voted on the whole first quiz, the lesson's first question and half of
-//! the second quiz. Ctrl-C then saved the two files of results. In the others, they have voted on the first question of
-//! the first quiz, and on every question of the lesson up to the open page.
+//! 6a7b9910 saved the first format, 8bba9724 and 4dd6dff7 the second, and 5bb2a00f the third, which 563d978f, a3f025d90
+//! and aefa62ed9 extended. 53ded694e saved it too. In the workshop of 8bba9724, three phones have voted on the whole
+//! first quiz, the lesson's first question and half of the second quiz. Ctrl-C then saved the two files of results. In
+//! the others, they have voted on the first question of the first quiz, and on every question that the lesson has asked.
 
 use std::fs;
 
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
-use super::{BACK, FORWARD, Host, OWN_LESSON, Phone, QUIZ_BEFORE, round_of, saved_ago, state};
+use super::{BACK, FORWARD, Host, OWN_LESSON, Phone, QUIZ_BEFORE, round_of, saved_ago, send, state};
 use crate::support::{data, effort};
 use crate::terminal::session::CTRL_C;
 
@@ -38,6 +38,12 @@ fn upgraded_with(test: &str, saved_file: &str) -> (Host, Phone) {
     let device: u128 = votes.iter().find(|(_, option)| **option == 1).unwrap().0.parse().unwrap();
     let phone = Phone { address: host.address, cookie: format!("Cookie: device-{port}={device:032x}\r\n") };
     (host, phone)
+}
+
+/// The workshop that the program has saved in place of `saved`.
+fn resaved(host: &Host, saved: &Value) -> Value {
+    let name = format!("{}-{}.json", host.address.port(), saved["lesson"]["id"].as_str().unwrap());
+    serde_json::from_str(&fs::read_to_string(host.home.join("retryscope/rooms").join(name)).unwrap()).unwrap()
 }
 
 fn write_edited_lesson(host: &Host, edit: impl FnOnce(&mut Vec<Value>)) {
@@ -134,9 +140,7 @@ fn a_workshop_of_5bb2a00f_resumes_on_every_page_with_its_votes() {
         if QUESTIONS_OF_5BB2A00F.iter().any(|(question_page, _)| *question_page == page) {
             assert!(shown["mine"] == 1 && shown["result"].is_null(), "page {page}: {shown}");
         }
-        let name = format!("{}-{}.json", host.address.port(), saved["lesson"]["id"].as_str().unwrap());
-        let resaved = fs::read_to_string(host.home.join("retryscope/rooms").join(name)).unwrap();
-        let resaved: Value = serde_json::from_str(&resaved).unwrap();
+        let resaved = resaved(&host, &saved);
         assert_eq!(resaved["state"]["host"]["lesson"]["isLocked"], true, "page {page}");
         assert_eq!(resaved["state"]["votes"], saved["state"]["votes"], "page {page}");
     }
@@ -158,10 +162,31 @@ fn a_workshop_of_53ded694e_resumes_on_its_page_with_its_votes() {
     assert_eq!(asked["mine"], 1);
     // A tap that was unsent during the upgrade names the question by its hash alone, which has 12 digits.
     assert_eq!(asked["wording"].as_str().map(str::len), Some(12));
-    let name = format!("{}-{}.json", host.address.port(), saved["lesson"]["id"].as_str().unwrap());
-    let resaved = fs::read_to_string(host.home.join("retryscope/rooms").join(name)).unwrap();
-    let resaved: Value = serde_json::from_str(&resaved).unwrap();
+    let resaved = resaved(&host, &saved);
     assert_ne!(resaved["lesson"]["beats"], saved["lesson"]["beats"]);
+    assert_eq!(resaved["state"]["host"]["lesson"], saved["state"]["host"]["lesson"]);
+    assert_eq!(resaved["state"]["votes"], saved["state"]["votes"]);
+}
+
+/// That release added the workshop's ID, which a vote names. The host has jumped from the first answer to the summary,
+/// and has opened the last prepared answer there.
+#[test]
+fn a_workshop_of_aefa62ed9_keeps_its_votes_and_accepts_a_tap_from_before_the_upgrade() {
+    let (mut host, mut phone) = upgraded("workshop-id", "aefa62ed9-workshop-id");
+    let saved: Value = serde_json::from_str(&fixture("aefa62ed9-workshop-id")).unwrap();
+    let unsent_tap = json!({ "question": 1_000_000, "wording": "01a6c9f4f72b453eb83966511a62", "option": 1 });
+
+    host.start_with(&[]);
+    host.wait_for("has resumed. It was at page 27 of the lesson, and 3 had joined.");
+    host.turn_to(QUIZ_BEFORE, 1);
+    let kept_option = state(&mut phone)["mine"].take();
+    let status = send(&mut phone, &unsent_tap);
+    interrupt(&mut host);
+
+    assert_eq!(kept_option, 1);
+    assert_eq!(status, 200);
+    let resaved = resaved(&host, &saved);
+    assert_eq!(resaved["state"]["id"], saved["state"]["id"]);
     assert_eq!(resaved["state"]["host"]["lesson"], saved["state"]["host"]["lesson"]);
     assert_eq!(resaved["state"]["votes"], saved["state"]["votes"]);
 }
@@ -265,9 +290,7 @@ fn a_workshop_of_c728acd9_recognises_a_run_with_a_pinned_key_and_circumstances()
     host.wait_for("5/7");
     interrupt(&mut host);
 
-    let name = format!("{}-{}.json", host.address.port(), saved["lesson"]["id"].as_str().unwrap());
-    let resaved = fs::read_to_string(host.home.join("retryscope/rooms").join(name)).unwrap();
-    let resaved: Value = serde_json::from_str(&resaved).unwrap();
+    let resaved = resaved(&host, &saved);
     assert_eq!(asked["mine"], 1);
     assert_eq!(resaved["state"]["host"]["lesson"]["isLocked"], true);
     assert_eq!(resaved["lesson"]["identity"]["questions"], saved["lesson"]["identity"]["questions"]);
@@ -291,9 +314,7 @@ fn a_persian_workshop_of_c728acd9_keeps_its_votes_and_shows_its_joiners() {
 
     assert_eq!(asked["options"], json!(["ශ්\u{200d}රී", "انجام\u{200c}شده"]));
     assert_eq!(asked["mine"], 1);
-    let name = format!("{}-{}.json", host.address.port(), saved["lesson"]["id"].as_str().unwrap());
-    let resaved = fs::read_to_string(host.home.join("retryscope/rooms").join(name)).unwrap();
-    let resaved: Value = serde_json::from_str(&resaved).unwrap();
+    let resaved = resaved(&host, &saved);
     assert_eq!(resaved["state"]["host"]["lesson"]["isLocked"], true);
     assert_eq!(resaved["state"]["votes"], saved["state"]["votes"]);
     for hashes in ["titleHash", "questions"] {
