@@ -31,6 +31,8 @@ pub const SQL: Parser = Parser { parse: sql, allocated_per_byte: 2_000, held_per
 impl Parser {
     /// Panics if the parser breaks a rule on this input. Returns how many bytes it allocated.
     pub fn check_input(&self, input: &[u8]) -> u64 {
+        // The first use of a table or a regular expression builds it, which is no work for this input.
+        (self.parse)(input);
         let usage = allocation_counter::measure(|| (self.parse)(input));
         let length = input.len() as u64;
         let allocated = usage.bytes_total;
