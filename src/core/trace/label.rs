@@ -45,7 +45,10 @@ impl Trace {
         format!("{noun} {}{suffix}", self.message_number(id))
     }
 
-    /// Ever shorter forms of a request's label: `req 1 (resend, copy 2)`, `1 (resend, copy 2)`, `copy 2` and `copy`.
+    /// Ever shorter forms of a request's label: `req 1 (copy 2)`, `1 (copy 2)`, `copy 2` and `copy`.
+    ///
+    /// A form with a number names only one request of its agent. Every attempt and every resend counts its own repeats,
+    /// so `copy 2` and `resend 2` are kept for the direct repeats of the agent's first request.
     pub(crate) fn request_abbreviations(&self, id: MessageId) -> Vec<String> {
         let number = self.message_number(id);
         let numbering = &self.timeline().repeat_numbering;
@@ -53,7 +56,9 @@ impl Trace {
         let mut forms = vec![format!("{} {number}{suffix}", names::REQUEST.short)];
         if let Some((word, repeat_number)) = numbering.latest_repeat(id) {
             forms.push(format!("{number}{suffix}"));
-            forms.extend(numbered(word, repeat_number));
+            if number == 1 && !numbering.is_copy_of_resend(id) {
+                forms.extend(numbered(word, repeat_number));
+            }
             forms.push(word.to_owned());
             forms.dedup();
         }
@@ -132,6 +137,11 @@ impl RepeatNumbering {
             (Some(word), None) | (None, Some(word)) => format!(" ({word})"),
             (Some(resend), Some(copy)) => format!(" ({resend}, {copy})"),
         }
+    }
+
+    fn is_copy_of_resend(&self, id: MessageId) -> bool {
+        let Repeat { resend, copy, .. } = self.by_message[id.index()];
+        resend > 0 && copy > 0
     }
 
     /// The step that made this message a repeat, and its number: `("copy", 2)` for ` (resend, copy 2)`.

@@ -9,6 +9,7 @@ use retryscope::model::by_name::Preset as _;
 use retryscope::model::{Scenario, Time};
 use retryscope::trace::{EventKind, Trace};
 use retryscope_screen::theme::Appearance;
+use serde_json::{Value, json};
 
 use super::Stage;
 use super::motion::stops;
@@ -99,8 +100,8 @@ fn assert_dated_truly(trace: &Trace, stage: &Stage) {
 fn assert_names_unique(stage: &Stage) {
     let arrival = Regex::new(r" ([^─━│┃]*\d[^─━│┃]*) [─━]*▶$").expect("a pattern");
     let key = Regex::new(r" +(no key|(key )?[0-9A-F]{4})$").expect("a pattern");
-    // An arrow that has no room for the request's name shows only its agent, and whether it is a copy.
-    let nameless = Regex::new(r"^(\S+|agent \d+:|(#\d+|\S*-\d+|agent \d+:) copy)$").expect("a pattern");
+    // An arrow that has no room for the request's name shows only its agent, and whether it is a copy or a resend.
+    let nameless = Regex::new(r"^(\S+|agent \d+:|(#\d+|\S*-\d+|agent \d+:) (copy|resend))$").expect("a pattern");
     let mut names = BTreeSet::new();
     for row in &stage.rows {
         let Some(found) = arrival.captures(&row.in_flight) else { continue };
@@ -169,6 +170,28 @@ fn so_do_those_of_the_presets_and_the_incidents() {
             let stage = Stage::of(&app, size);
             assert_true(app.trace(), &stage);
             assert_duplicates_look_alike(app.trace(), &stage);
+        }
+    }
+}
+
+#[test]
+fn the_repeats_of_two_attempts_never_share_a_numbered_name() {
+    let sdk = json!({ "retries": 2, "timeout": "5s", "backoff": "1s", "repeatsKey": true });
+    let strategy = json!({ "key": "per-intent", "maxAttempts": 2, "timeout": "20s", "transport": sdk });
+    // Only the second resend of each attempt arrives.
+    let resends: Vec<Value> = (1..=6)
+        .map(|call| json!({ "call": call, if call % 3 == 0 { "response" } else { "request" }: "lose" }))
+        .collect();
+    // The first request and its resend each arrive three times.
+    let copied = json!({ "copies": 3, "apart": "1s" });
+    let copies = [1, 2].map(|call| json!({ "call": call, "request": copied, "response": "lose" })).to_vec();
+
+    for (fault, others) in [(&resends, 0), (&resends, 1), (&copies, 0), (&copies, 1)] {
+        let others = vec![json!({ "startsAt": "1h" }); others];
+        let file = json!({ "strategy": strategy, "fault": fault, "others": others });
+        let app = at_end(&Scenario::from_json(&file.to_string()).expect("a scenario"));
+        for columns in [60, 70, 80] {
+            assert_names_unique(&Stage::of(&app, (columns, 60)));
         }
     }
 }
