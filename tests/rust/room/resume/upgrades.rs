@@ -174,7 +174,8 @@ fn a_workshop_of_53ded694e_resumes_on_its_page_with_its_votes() {
 fn a_workshop_of_aefa62ed9_keeps_its_votes_and_accepts_a_tap_from_before_the_upgrade() {
     let (mut host, mut phone) = upgraded("workshop-id", "aefa62ed9-workshop-id");
     let saved: Value = serde_json::from_str(&fixture("aefa62ed9-workshop-id")).unwrap();
-    let unsent_tap = json!({ "question": 1_000_000, "wording": "01a6c9f4f72b453eb83966511a62", "option": 1 });
+    let unsent_tap =
+        json!({ "question": 1_000_000, "wording": "01a6c9f4f72b453eb83966511a62", "option": 1, "sequence": 2 });
 
     host.start_with(&[]);
     host.wait_for("has resumed. It was at page 27 of the lesson, and 3 had joined.");
