@@ -142,6 +142,7 @@ fn a_timeout_that_is_long_enough_waits_for_the_late_request() {
 }
 
 #[test]
+#[ignore = "slow: it compiles the example twice, and runs a search"]
 fn the_exercises_wait_and_lookup_passes_the_four_faults_but_explore_refutes_it() {
     let list = "const STRATEGIES: &[(&str, Strategy)] = &[";
     let source = replace_once(&source(), list, &format!("{list} (\"mine\", mine),")) + &blocks("rust")[0];

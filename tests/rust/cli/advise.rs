@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{parsed, run};
+use crate::support::effort;
 use crate::support::run_on_file;
 use crate::support::text::assert_contains;
 
@@ -24,7 +25,7 @@ fn an_unanswered_retention_is_a_guess_that_changes_only_the_advice() {
 #[test]
 fn the_json_names_each_answer_as_it_was_given() {
     let answers = ["retention=30m", "retention=not-sure", "concurrent=wait", "lookup=stale", "restarts=state-saved"];
-    for answer in answers {
+    for answer in effort::sampled(answers, 5) {
         let (question, name) = answer.split_once('=').unwrap();
 
         assert_eq!(advice_with(&format!("--answer {answer}"))["answers"][question], name);
@@ -44,6 +45,7 @@ fn markdown_before_scenario(file: &Value) -> String {
 }
 
 #[test]
+#[ignore = "slow: it gives advice twice"]
 fn a_backtick_that_is_not_printed_changes_no_markdown() {
     let plain = json!({ "strategy": "naive-retry", "contract": "stripe-v1", "fault": "lost-ack" });
     let mut described = plain.clone();

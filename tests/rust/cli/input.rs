@@ -205,10 +205,10 @@ fn an_invalid_file_gets_a_one_line_error() {
         },
     ];
 
-    for Case { name, content, error } in cases {
+    for Case { name, content, error } in effort::sampled(cases, 3) {
         let path = file("refused", name, content);
         let commands = [&["check"] as &[&str], &["run", "--scenario"], &["--scenario"], &["run"], &[]];
-        for command in effort::sampled(commands, 4) {
+        for command in effort::sampled(commands, 5) {
             let output = capture(program().args(command).arg(&path));
 
             output.assert_rejected();

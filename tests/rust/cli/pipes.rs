@@ -4,6 +4,7 @@ use std::io::Write as _;
 use std::thread;
 
 use super::{Output, capture, file, program, run, stdout_of};
+use crate::support::effort;
 use crate::support::text::assert_contains;
 
 const LOG: &str = r#"{"event":"sent","at":0,"call":"a","task":"t"}
@@ -45,7 +46,7 @@ fn every_kind_of_file_opens_from_a_pipe() {
 
     for text in templates.into_iter().chain([LOG.to_owned(), record("piped_kinds")]) {
         let utf16: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
-        for content in [text.as_bytes(), &utf16] {
+        for content in effort::sampled([text.as_bytes(), &utf16], 2) {
             assert_piped_is_like_named("piped_kinds", content, ["-", "standard input"]).assert_status(0);
         }
     }

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::parsed;
+use crate::support::effort;
 use crate::support::run_on_file;
 use crate::support::text::{assert_contains, assert_lacks};
 
@@ -75,13 +76,16 @@ fn a_key_that_blocks_every_retry_is_explained() {
 
 #[test]
 fn the_advice_sends_once_only_if_a_resend_can_do_harm() {
-    for (contract, sends_once) in [
-        (key_last(), true),
-        (with(key_last(), "stores", "everything"), true),
-        (key_first(), true),
-        (with(key_first(), "repeat", "conflict"), false),
-        (json!({ "recorded": "before" }), false),
-    ] {
+    for (contract, sends_once) in effort::sampled(
+        [
+            (key_last(), true),
+            (with(key_last(), "stores", "everything"), true),
+            (key_first(), true),
+            (with(key_first(), "repeat", "conflict"), false),
+            (json!({ "recorded": "before" }), false),
+        ],
+        5,
+    ) {
         let file = json!({ "strategy": "naive-retry", "contract": contract, "fault": "none" });
 
         let advice = parsed(&run_on_file("advise --format json", &file).1);
@@ -92,7 +96,7 @@ fn the_advice_sends_once_only_if_a_resend_can_do_harm() {
 
 #[test]
 fn the_commands_for_ci_pass_the_advised_client_and_fail_the_one_that_resends() {
-    for contract in [key_last(), key_first()] {
+    for contract in effort::sampled([key_last(), key_first()], 2) {
         let resending = scenario(&contract, "none");
         let advice = parsed(&run_on_file("advise --format json", &resending).1);
         let (_, options) = advice["ci"].as_str().unwrap().split_once("explore retries.json").unwrap();

@@ -12,7 +12,7 @@ use retryscope_core::judgement::caveat;
 use serde_json::{Value, json};
 
 use super::{file, parsed, run};
-use crate::support::effort::sampled;
+use crate::support::effort::{either, sampled};
 use crate::support::text::{assert_contains, assert_lacks};
 use crate::tui::paint::{open_file, paint, press, text, words};
 
@@ -114,7 +114,7 @@ fn is_cut_short(file: &Value) -> bool {
 fn a_run_has_a_late_request_exactly_if_a_longer_horizon_changes_its_verdict() {
     let mut kinds_cut_short = Vec::new();
     for kind in LongTime::ALL {
-        for mut file in files_with(kind) {
+        for mut file in sampled(files_with(kind), 7) {
             let late = caveat::late_request(&as_stated(&file));
 
             assert_eq!(late.is_some(), is_cut_short(&file), "{file}");
@@ -142,7 +142,7 @@ fn hidden_duplicates() -> impl Iterator<Item = Value> {
 #[test]
 fn every_command_says_that_a_longer_horizon_has_a_duplicate() {
     let mut checked = 0;
-    for scenario in hidden_duplicates() {
+    for scenario in hidden_duplicates().take(either(usize::MAX, 1)) {
         let path = file("whole-run", "long.json", scenario.to_string());
         let output_of = |command: &str, format: &str| run([command, &path, "--format", format]);
 
@@ -163,7 +163,7 @@ fn every_command_says_that_a_longer_horizon_has_a_duplicate() {
         assert_eq!(whole(&parsed(&advice.stdout)["counterexample"]).verdict(), Verdict::Duplicate, "{scenario}");
         checked += 1;
     }
-    assert!(checked >= 3);
+    assert!(checked >= either(3, 1));
 }
 
 #[test]
@@ -181,6 +181,7 @@ fn the_run_screen_why_and_compare_say_that_a_longer_horizon_has_a_duplicate() {
 }
 
 #[test]
+#[ignore = "slow: it gives advice for each kind of long wait"]
 fn the_retention_and_the_wait_of_the_advice_cover_the_files_own_fault() {
     let hours = |pattern: &str, ticket: &str| -> Option<u64> {
         let found = Regex::new(&format!(r"{pattern} (\d+) (hour|day)")).unwrap().captures(ticket)?;
@@ -198,7 +199,7 @@ fn the_retention_and_the_wait_of_the_advice_cover_the_files_own_fault() {
             verdict_by_count(&whole(file)) == Verdict::Duplicate
                 && with_retention(file, "forever".to_owned()) == Verdict::ExactlyOnce
         };
-        for file in sampled(files_with(kind).into_iter().filter(has_expired_key), 12) {
+        for file in files_with(kind).into_iter().filter(has_expired_key) {
             let ticket = Advice::advise(&spec_of(&file), &NEVER).ticket().text();
 
             // If only the client sends late, the advice shortens the key's lifetime instead.

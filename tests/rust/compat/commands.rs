@@ -51,7 +51,7 @@ fn commands_options_and_their_values_still_exist() {
         assert!(!is_accepted(unknown), "{unknown}");
     }
     let listing = read(releases::latest(), "options.txt");
-    let rejected: Vec<&str> = sampled(listing.lines(), 17).filter(|line| !is_accepted(line)).collect();
+    let rejected: Vec<&str> = sampled(listing.lines(), 47).filter(|line| !is_accepted(line)).collect();
     assert_eq!(rejected, [""; 0]);
 }
 
@@ -61,7 +61,7 @@ fn exit_codes_and_json_fields_are_unchanged() {
     // A quick run takes some commands of the latest release and of the first.
     let releases = releases::all();
     for release in sampled(releases.iter().rev(), releases.len() - 1) {
-        for released in sampled(read_lines::<Invocation>(release, "commands.jsonl"), 8) {
+        for released in sampled(read_lines::<Invocation>(release, "commands.jsonl"), 13) {
             let output = program(release).args(&released.args).output().unwrap();
             let mut changes = Vec::new();
             if output.status.code() != Some(released.status) {

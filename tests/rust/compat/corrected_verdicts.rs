@@ -120,7 +120,7 @@ fn a_failure_beyond_the_printed_bounds_now_passes() {
 #[test]
 fn a_false_pass_now_fails() {
     let cases = [false_passes_of_0_1_2(), false_passes_of_0_1_3(), false_passes_of_0_1_4()].concat();
-    for (command, file, reason) in effort::sampled(cases, 3) {
+    for (command, file, reason) in effort::sampled(cases, 8) {
         let (status, output) = run_on_file(command, &file);
         assert!(status == 1 && output.contains(reason), "{command} {file}: exit {status}\n{output}");
     }

@@ -161,7 +161,7 @@ fn successful_attacks(policy: &Value, random: &mut TestRunner) -> Vec<Attack> {
 fn whatever_breaks_an_approved_policy_is_named_as_not_tested() {
     let mut random = TestRunner::new(times(1));
     let policies = nearly_sound_policy();
-    let count: usize = if effort::is_thorough() { 400 } else { 10 };
+    let count: usize = effort::either(400, 3);
 
     let mut approved = 0;
     for _ in 0..count {

@@ -151,6 +151,7 @@ fn a_preset_contract_keeps_its_name_until_an_answer_changes_it() {
 }
 
 #[test]
+#[ignore = "slow: it runs two exhaustive searches for each case"]
 fn the_verdict_and_the_fix_agree_with_a_deeper_exhaustive_search() {
     let explored = |spec: &RunSpec| {
         let bounds = Bounds { calls: 3, faults: 3, ..Bounds::default() };
@@ -163,7 +164,7 @@ fn the_verdict_and_the_fix_agree_with_a_deeper_exhaustive_search() {
         ("keyed", &[("client-key", "per-run"), ("restarts", "state-lost")]),
         ("github-create-issue", &[("verify", "by-arguments")]),
     ];
-    for (contract, answers) in effort::sampled(cases, 5) {
+    for (contract, answers) in cases {
         let scenario = default_scenario(Contract::preset(contract).expect("a preset"));
         let scenario = answers.iter().fold(scenario, |scenario, (ask, text)| answered(&scenario, ask, text));
         let advice = advise(&scenario);
@@ -241,6 +242,7 @@ fn the_recommended_client_prevents_all_seven_duplicates() {
 }
 
 #[test]
+#[ignore = "slow: it gives advice for three policies"]
 fn a_policy_that_is_always_refused_is_not_safe() {
     let scenario = default_scenario(Contract::preset("keyed").expect("a preset"));
     let scenario = answered(&answered(&scenario, "keys", "required"), "client-key", "none");
@@ -301,10 +303,13 @@ fn lookup_by_key_is_only_recommended_if_the_service_supports_it() {
 
 #[test]
 fn a_service_side_fix_comes_with_the_recipe_for_today() {
-    for (contract, request, lifetime) in [
-        ("github-create-issue", "add support for idempotency keys", "0s"),
-        ("qonto", "keep keys for at least 2 hours", "1725s"),
-    ] {
+    for (contract, request, lifetime) in effort::sampled(
+        [
+            ("github-create-issue", "add support for idempotency keys", "0s"),
+            ("qonto", "keep keys for at least 2 hours", "1725s"),
+        ],
+        2,
+    ) {
         let contract = Contract::preset(contract).expect("a preset");
         let advice = advise(&answered(&default_scenario(contract.clone()), "client-key", "per-attempt"));
         let summary = fix_summary(&advice);
@@ -334,6 +339,7 @@ fn a_client_that_times_out_too_soon_gets_a_longer_timeout() {
 }
 
 #[test]
+#[ignore = "slow: it gives advice for three policies"]
 fn races_restarts_and_sdk_retries_are_taken_into_account() {
     let advice = |answers: &[(&str, &str)]| {
         let scenario = default_scenario(Contract::preset("keyed").expect("a preset"));
@@ -366,7 +372,7 @@ fn a_recommendation_works_without_faults_and_adds_no_restarts() {
         ("attempts", "1-then-fail"),
     ];
     let cases = ["stripe-v1", "github-create-issue"].map(|contract| answers.map(|answer| (contract, answer)));
-    for (contract, (asked, answer)) in effort::sampled(cases.into_iter().flatten().rev(), 6) {
+    for (contract, (asked, answer)) in effort::sampled(cases.into_iter().flatten().rev(), 8) {
         let contract = Contract::preset(contract).expect("a preset");
         let scenario = answered(&default_scenario(contract.clone()), asked, answer);
         let advice = advise(&scenario);
@@ -457,6 +463,7 @@ fn the_checklist_omits_items_that_do_not_apply() {
 }
 
 #[test]
+#[ignore = "slow: it waits for a search after each answer"]
 fn the_screen_can_answer_judge_fix_and_play() {
     let mut app = opened("naive-retry", "none");
     app.perform(Action::Advise);
@@ -514,6 +521,7 @@ fn retryscope(args: &[&str]) -> (String, String, Option<i32>) {
 }
 
 #[test]
+#[ignore = "slow: it gives advice five times, and runs its commands for CI"]
 fn the_printed_advice_has_a_checklist_a_counterexample_and_a_working_ci_command() {
     let file = std::env::temp_dir().join(format!("retryscope-advise-{}.json", std::process::id()));
     let index = file.to_str().expect("a plain path");
@@ -599,7 +607,7 @@ fn problems_that_need_many_faults_or_another_reaction_are_found_and_fixed() {
             json!({ "key": "per-intent", "onExhausted": "escalate", "onTimeout": "fail" }),
             json!({ "key": "per-intent", "verify": "look-alike", "onUnverified": "escalate" }),
         ],
-        2,
+        4,
     ) {
         let advice = advise(&with_strategy(&strategy));
         let run = advice.counterexample().expect("a counterexample").simulate().expect("a short run");
@@ -737,8 +745,9 @@ static CLIENTS: LazyLock<Vec<Scenario>> = LazyLock::new(|| {
 });
 
 /// Every service with every client. The recipe does not depend on a search, so one result stands in for all, and each
-/// recipe is simulated once. A quick run takes a sample.
+/// recipe is simulated once.
 #[test]
+#[ignore = "slow: it checks thousands of answers"]
 fn for_all_answers_the_recipe_pins_the_key_and_survives_a_rewording_and_a_restart() {
     let services = &*SERVICES;
     let clients = &*CLIENTS;
@@ -765,20 +774,19 @@ fn for_all_answers_the_recipe_pins_the_key_and_survives_a_rewording_and_a_restar
         assert!(run.worst().is_honest(), "{:?}", advice.spec());
         true
     };
-    let step = if effort::is_thorough() { 1 } else { 6_337 };
-    let tried = (0..services.len() * clients.len()).into_par_iter().step_by(step).filter(is_valid).count();
-    assert!(tried * step > 300_000, "{tried}");
+    let tried = (0..services.len() * clients.len()).into_par_iter().filter(is_valid).count();
+    assert!(tried > 300_000, "{tried}");
 }
 
 /// Every kind of service, each with other clients, and the real search. A quick run takes a sample.
 #[test]
+#[ignore = "slow: it confirms each advice by a search"]
 fn advice_is_the_recipe_for_every_service_and_an_independent_search_confirms_it() {
     let services = &*SERVICES;
     let clients = &*CLIENTS;
     assert!(services.len() > 300 && clients.len() > 1_000);
-    let step = if effort::is_thorough() { 5 } else { 503 };
     let mut confirmed = 0;
-    for (index, service) in services.iter().enumerate().step_by(step) {
+    for (index, service) in services.iter().enumerate().step_by(5) {
         let contract = service.contract.clone();
         let scenario = Scenario { contract: contract.clone(), ..clients[index * 379 % clients.len()].clone() };
         if scenario.check().is_err() || !Advice::is_affordable(&RunSpec::from_scenario(scenario.clone())) {
@@ -816,6 +824,7 @@ fn advice_is_the_recipe_for_every_service_and_an_independent_search_confirms_it(
 }
 
 #[test]
+#[ignore = "slow: it checks thousands of answers"]
 fn a_service_without_keys_is_sent_to_once_until_it_has_changed() {
     let keyless = answered(&default_scenario(Contract::default()), "keys", "no");
     let services = combinations(keyless, &["lookup"]);
@@ -828,7 +837,7 @@ fn a_service_without_keys_is_sent_to_once_until_it_has_changed() {
     let judged = judge(&all[0]);
     let faults = ["none", "lost-ack", "late-commit", "lost-request", "error-after", "unavailable"];
     let faults = faults.map(|name| Fault::preset(name).expect("a fault"));
-    for scenario in effort::sampled(all, 397) {
+    for scenario in all {
         let mut advice = without_remedy(&judged, scenario);
         advice.stopgap = Some(judged.current.clone());
         let steps = advice.ticket().checklist();

@@ -103,7 +103,7 @@ fn every_assumption_has_a_witness_that_breaks_some_policy() {
         assert!(examples.iter().any(|(name, ..)| *name == kind.name()), "{}", kind.name());
     }
 
-    for (name, file, fails) in effort::sampled(examples, 6) {
+    for (name, file, fails) in effort::sampled(examples, 19) {
         let advice = json_of("advise", &file);
         let entry = advice["assumptions"].as_array().unwrap().iter().find(|entry| entry["name"] == name);
         let entry = entry.unwrap_or_else(|| panic!("{name}: {file}"));
@@ -129,7 +129,7 @@ fn the_reference_has_a_row_for_every_assumption() {
 fn the_recommended_policy_passes_if_the_client_can_remove_the_assumption() {
     let of_client = ["requests-accepted", "change-intended", "unique-arguments", "resends-connect", "request-time"];
     let cases = failing().into_iter().filter(|(name, _)| of_client.contains(name));
-    for (name, file) in effort::sampled(cases, 2) {
+    for (name, file) in effort::sampled(cases, 9) {
         let advice = json_of("advise", &file);
         assert_eq!(advice["mendedBy"], "policy", "{name}: {}", advice["mend"]);
         assert_eq!(run_on_file(EXPLORE, &advice["recipe"]).0, 0, "{name}");
@@ -162,17 +162,18 @@ fn a_pass_names_its_assumptions_at_its_start_in_every_format() {
         "within the 24 hours for which keys are kept",
         "outlasts its lock of 2 minutes",
     ];
-    for command in ["advise", EXPLORE] {
+    for command in effort::sampled(["advise", EXPLORE], 2) {
         let (status, text) = run_on_file(command, &three);
         let lines = text.lines().skip(1);
         assert!(status == 0 && lines.zip(clauses).all(|(line, clause)| line.contains(clause)), "{text}");
     }
-    for command in [
-        "advise --format json",
-        "advise --format markdown",
+    let commands = [
         "explore --faults 0 --format json",
         "explore --faults 0 --format junit",
-    ] {
+        "advise --format json",
+        "advise --format markdown",
+    ];
+    for command in effort::sampled(commands, 4) {
         let (status, text) = run_on_file(command, &three);
         assert!(status == 0 && clauses[1..].iter().all(|clause| text.contains(clause)), "{command}: {text}");
     }
@@ -269,7 +270,7 @@ fn a_report_keeps_to_its_line_limit_and_details_lose_nothing() {
     });
     let step = regex_lite::Regex::new(r"(?m)^(?:-|\d+\.) (.*)$").unwrap();
     for file in effort::sampled([worst].into_iter().chain(presets), 43) {
-        for (command, lines_max) in [("check", 30), ("advise", 36), (EXPLORE, 30)] {
+        for (command, lines_max) in effort::sampled([("check", 30), ("advise", 36), (EXPLORE, 30)], 3) {
             let (status, short) = run_on_file(command, &file);
             let (same_status, full) = run_on_file(&format!("{command} --details"), &file);
             assert!(short.lines().count() <= lines_max && status == same_status, "{command} {file}\n{short}");

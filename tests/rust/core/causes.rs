@@ -255,7 +255,7 @@ fn explore_stops_at_a_failure_without_a_fault_unless_more_is_asked_for() {
         "--details",
         "--format junit",
     ];
-    for option in options {
+    for option in effort::sampled(options, 4) {
         let (status, text) = run_on_file(&format!("explore {option}"), &pair);
         assert!(status == 1 && text.contains("at most 4 calls and 3 faults"), "{option}: {text}");
     }

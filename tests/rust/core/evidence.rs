@@ -306,6 +306,7 @@ fn explore_writes_junit() {
 }
 
 #[test]
+#[ignore = "slow: its runs have 1,000 attempts"]
 fn a_skipped_extra_run_is_unknown_until_the_runs_are_shorter() {
     let explore = |attempts: u32, on_exhausted: &str, format: &str| {
         let strategy = json!({ "key": "pinned", "maxAttempts": attempts, "onExhausted": on_exhausted });
@@ -313,7 +314,7 @@ fn a_skipped_extra_run_is_unknown_until_the_runs_are_shorter() {
         support::run_on_file(&format!("explore --faults 1 --calls 1 --format {format}"), &file)
     };
     let formats = [("json", r#""certificate": false"#), ("text", "lower maxAttempts"), ("junit", "<error")];
-    for (format, expected) in effort::sampled(formats, 3) {
+    for (format, expected) in formats {
         let (status, output) = explore(1000, "completed", format);
         assert!(status == 2 && output.contains(expected) && !output.contains("Certificate"), "{output}");
     }

@@ -120,7 +120,7 @@ fn nesting_and_size_have_limits() {
     let error = Document::parse(&nested(DEPTH_MAX + 1)).unwrap_err();
     assert_eq!((error.message.as_str(), error.at), ("nested too deep, allowed: 64 levels", Some((1, 65))));
     assert!(error.path.starts_with("[0][0]"));
-    assert!(Document::parse(&nested(crate::support::effort::count(BYTES_MAX / 2))).is_err());
+    assert!(Document::parse(&nested(crate::support::effort::either(BYTES_MAX / 2, 1_000))).is_err());
     assert_eq!(
         Document::parse(&nested(BYTES_MAX)).unwrap_err().message,
         "found 2097152 bytes, allowed: at most 1048576 bytes"

@@ -23,6 +23,7 @@ use retryscope_screen::runs::live_feed::Feed;
 use retryscope_screen::theme::Appearance;
 use retryscope_screen::widgets::picture::Picture;
 
+use crate::support::effort;
 use crate::tui::paint::key;
 
 /// The result of a lookup.
@@ -160,7 +161,7 @@ fn agrees(scenario: &Scenario) {
 #[test]
 fn every_preset_run_is_the_same_with_an_external_client() {
     let mut runs = 0;
-    for contract in Contract::all() {
+    for contract in effort::sampled(Contract::all(), 7) {
         for fault in Fault::all() {
             for strategy in Strategy::plain_presets().cloned() {
                 agrees(&Scenario { contract: contract.clone(), ..Scenario::new(strategy, fault.clone()) });
@@ -168,7 +169,7 @@ fn every_preset_run_is_the_same_with_an_external_client() {
             }
         }
     }
-    assert!(runs > 1_000, "all of them: {runs}");
+    assert!(runs > effort::count(1_000), "all of them: {runs}");
 }
 
 #[test]

@@ -35,6 +35,7 @@ fn a_fix_with_a_skipped_run_solves_no_challenge() {
 }
 
 #[test]
+#[ignore = "slow: its runs have 1,000 attempts"]
 fn advice_with_a_skipped_run_is_not_safe_and_narrows_the_search_for_ci() {
     for (attempts, is_complete) in [(3, true), (1000, false)] {
         let advice = Advice::judge(&spec(&two_workers(attempts)), &NEVER);

@@ -13,7 +13,7 @@ use retryscope_core::recipe::fix::Changes;
 use retryscope_screen::screens::why::state::Why;
 use serde_json::{Value, json};
 
-use crate::support::generators::{sensible, times};
+use crate::support::generators::{sensible, times_or};
 use crate::support::{self, effort};
 
 const CIRCUMSTANCES: [&str; 12] = [
@@ -135,7 +135,7 @@ fn failing_files() -> Vec<RunSpec> {
 }
 
 proptest! {
-    #![proptest_config(times(1_500))]
+    #![proptest_config(times_or(1_500, 40))]
 
     /// Whatever the changed client still does wrong is due to a weakness that the advice names, and goes with it.
     #[test]
@@ -162,9 +162,10 @@ proptest! {
 }
 
 #[test]
+#[ignore = "slow: it runs three commands on each file, and then those that they recommend"]
 fn every_command_gives_the_same_changes_and_recommends_only_commands_that_run() {
     let mut explored = 0;
-    for file in effort::sampled(failing_files().into_iter().step_by(3), 29) {
+    for file in failing_files().into_iter().step_by(3) {
         let folder = Folder::with("same", &file);
         let (_, checked) = folder.run("check mine.json --details");
         let (status, advised) = folder.run("advise mine.json --scenario-out fixed.json --force --details");
@@ -193,7 +194,7 @@ fn every_command_gives_the_same_changes_and_recommends_only_commands_that_run() 
         let (status, again) = folder.run("advise fixed.json");
         assert!(status < 2 && !again.contains("Change the client"), "{again}");
     }
-    assert!(explored > effort::count(5), "{explored}");
+    assert!(explored > 5, "{explored}");
 }
 
 #[test]
@@ -219,13 +220,16 @@ fn the_lifetime_is_the_retention_minus_one_timeout_or_a_24th() {
 
 #[test]
 fn a_service_is_not_told_to_change_what_does_no_harm() {
-    for contract in [
-        json!("stripe-v1"),
-        json!("primer"),
-        json!("paypal"),
-        json!({ "recorded": "before" }),
-        json!({ "processing": "5s", "lock": "6s" }),
-    ] {
+    for contract in effort::sampled(
+        [
+            json!("stripe-v1"),
+            json!("primer"),
+            json!("paypal"),
+            json!({ "recorded": "before" }),
+            json!({ "processing": "5s", "lock": "6s" }),
+        ],
+        5,
+    ) {
         let file = read(&json!({ "strategy": "naive-retry", "fault": "lost-ack", "contract": contract }));
         assert!(!Changes::for_run(&file).changes_service(), "{contract}");
         assert!(Advice::advise(&file, &NEVER).is_recommendation_safe(), "{contract}");
@@ -353,7 +357,7 @@ fn a_lease_that_corrects_the_run_alone_is_the_first_step_of_every_command() {
         json!({ "strategy": "naive-retry", "fault": fault, "contract": { "keys": "ignored", "processing": "12s" } });
     let folder = Folder::with("lease", &file);
 
-    for command in ["check", "explore --calls 2 --faults 1", "advise", "advise --format markdown"] {
+    for command in effort::sampled(["check", "explore --calls 2 --faults 1", "advise", "advise --format markdown"], 4) {
         let (_, output) = folder.run(&format!("{command} mine.json"));
 
         let lease = output.find("Raise the queue's lease to 28 seconds").expect(&output);
@@ -403,7 +407,7 @@ fn advice_leads_with_the_files_own_duplicate_and_says_how_to_get_the_file_for_ci
 fn the_harness_gets_the_attempts_of_an_sdk_whose_retries_are_turned_off() {
     let sdk = json!({ "retries": 2, "repeatsKey": true, "timeout": "5s", "backoff": "500ms" });
     let two_lost = json!([{ "call": 1, "request": "lose" }, { "call": 2, "request": "lose" }]);
-    for (key, on_timeout) in [("per-run", "retry"), ("per-run", "escalate"), ("pinned", "fail")] {
+    for (key, on_timeout) in effort::sampled([("per-run", "retry"), ("per-run", "escalate"), ("pinned", "fail")], 3) {
         let strategy = json!({ "key": key, "maxAttempts": 1, "onTimeout": on_timeout, "transport": sdk });
         let file = read(&json!({ "strategy": strategy, "fault": two_lost, "contract": "stripe-v1" }));
 

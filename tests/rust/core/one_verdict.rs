@@ -17,7 +17,7 @@ use retryscope_core::report::outline::ReportLength;
 use retryscope_core::report::{explore, json, markdown, summary};
 use serde_json::{Value, json};
 
-use crate::support::generators::{any_spec, times};
+use crate::support::generators::{any_spec, times_or};
 
 fn spec(file: &Value) -> RunSpec {
     RunSpec::from_json(&file.to_string()).expect("a valid file")
@@ -77,7 +77,7 @@ fn otlp_outcomes(run: &Trace) -> Vec<Value> {
 }
 
 proptest! {
-    #![proptest_config(times(3_000))]
+    #![proptest_config(times_or(3_000, 40))]
 
     #[test]
     fn every_output_agrees_with_the_ledger(spec in spec_with_changes_and_late_copies()) {

@@ -101,7 +101,7 @@ fn a_report_has_its_verdict_its_run_and_a_working_fix_in_20_lines() {
         with_person(json!({ "key": "pinned" })),
         with_person(json!({ "key": "pinned", "maxAttempts": 1 })),
     ];
-    for file in effort::sampled(files, 6) {
+    for file in effort::sampled(files, 7) {
         let service = if file["contract"] == keyed { "Your service" } else { "PayPal: " };
         for (command, verdict) in [(EXPLORE, "FAIL "), ("advise --details", service)] {
             let (status, report) = run_on_file(command, &file);

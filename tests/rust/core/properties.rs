@@ -27,6 +27,7 @@ use serde_json::Value;
 use crate::support::effort;
 use crate::support::spec_of;
 
+use crate::support::generators::times_or;
 pub(crate) use crate::support::generators::{contract, run, sensible, strategy, times};
 
 /// Whether the two runs are described differently at their divergence.
@@ -38,7 +39,7 @@ fn tells_apart(one: &Trace, other: &Trace, parts: &Divergence) -> bool {
 // ── Properties ───────────────────────────────────────────────────────────────────────────────────
 
 proptest! {
-    #![proptest_config(times(2_000))]
+    #![proptest_config(times_or(2_000, 100))]
 
     #[test]
     fn every_duplicate_has_causes_and_none_lies_in_the_future(
@@ -79,7 +80,7 @@ fn keeps_keys(contract: &Contract) -> bool {
 }
 
 proptest! {
-    #![proptest_config(times(10_000))]
+    #![proptest_config(times_or(10_000, 250))]
 
     #[test]
     fn every_run_keeps_the_invariants(scenario in sensible()) {
@@ -463,7 +464,7 @@ fn mutate(value: &mut Value, mut at: usize, with: &Value) -> bool {
 }
 
 proptest! {
-    #![proptest_config(times(10_000))]
+    #![proptest_config(times_or(10_000, 250))]
 
     #[test]
     fn mutated_scenarios_are_rejected_or_run_to_the_end(

@@ -1,5 +1,6 @@
 //! Records round-trip, survive truncation, and never make the reader panic.
 
+use crate::support::effort;
 use std::sync::LazyLock;
 
 use proptest::prelude::*;
@@ -87,7 +88,7 @@ fn an_observed_duplicate_is_certain_despite_a_partial_ledger() {
 
 #[test]
 fn every_prefix_of_a_record_is_readable() {
-    for trace in runs() {
+    for trace in effort::sampled(runs(), 5) {
         let text = to_text(&trace);
         let mut reader = Reader::default();
         for (n, line) in text.lines().enumerate() {
@@ -110,7 +111,7 @@ fn a_truncated_last_line_is_skipped_with_a_note() {
     };
     let whole = to_text(&runs()[0]);
     let first = whole.find('\n').expect("a line");
-    for cut in first + 1..whole.len() {
+    for cut in effort::sampled(first + 1..whole.len(), 7) {
         let trace = open(&whole.as_bytes()[..cut]).unwrap_or_else(|error| panic!("cut at {cut}: {error}"));
         let lines = whole[..cut].lines().filter(|line| serde_json::from_str::<serde_json::Value>(line).is_ok()).count();
         assert_eq!(trace.events().len() + 1, lines, "cut at {cut}");

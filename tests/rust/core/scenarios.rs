@@ -272,7 +272,8 @@ fn a_scenario_must_be_one_json_object() {
         let error_text = error_text(text);
         assert!(error_text.contains(expected), "{text}\n{error_text}\nshould say: {expected}");
     }
-    let nested = format!(r#"{{"task": {}1{}}}"#, "[".repeat(100_000), "]".repeat(100_000));
+    let depth = effort::either(100_000, 1_000);
+    let nested = format!(r#"{{"task": {}1{}}}"#, "[".repeat(depth), "]".repeat(depth));
     assert_ne!(error_text(&nested), "");
     assert!(error_text(&" ".repeat(2 << 20)).contains("allowed: at most 1048576 bytes"));
 }

@@ -197,7 +197,7 @@ fn schema_and_reader_agree_on_mutated_files() {
         assert!(validates(&schema, &schema, &file), "{file}");
         let mut all = Vec::new();
         places(&file, "", &mut all);
-        for place in effort::sampled(all, 5) {
+        for place in effort::sampled(all, 29) {
             let form = place.replace(|c: char| c.is_ascii_digit(), "");
             let times = seen.entry((form, file.pointer(&place).map(discriminant))).or_default();
             *times += 1;
@@ -223,7 +223,7 @@ fn schema_and_reader_agree_on_mutated_files() {
     wrong.sort();
     wrong.dedup();
     assert!(wrong.is_empty(), "{} of {tried}:\n{}", wrong.len(), wrong.join("\n"));
-    assert!(tried > effort::count(5_000) && taken > effort::count(500), "{taken} of {tried} were taken");
+    assert!(tried > effort::either(5_000, 100) && taken > effort::either(500, 10), "{taken} of {tried} were taken");
 }
 
 #[test]

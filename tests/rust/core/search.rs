@@ -176,7 +176,7 @@ fn the_search_agrees_with_brute_force_plan_for_plan() {
         ("sdk-retries", "paypal"),
         ("resume-without-key", "keyed"),
     ];
-    for (strategy, contract) in effort::sampled(policies, 3) {
+    for (strategy, contract) in effort::sampled(policies, 7) {
         let scenario = scenario(strategy, contract);
         let delays = [0, 31_000, 90_000];
         let entries: Vec<Entry> = FaultKind::ALL
@@ -230,7 +230,7 @@ fn critical_delays_cover_every_millisecond() {
             // The retry that immediately follows an empty lookup can also have a fault.
             (3, vec![FaultKind::RequestLost, FaultKind::LookupResultLate]),
         ];
-        for (faults, kinds) in effort::sampled(cases, 4) {
+        for (faults, kinds) in effort::sampled(cases, 6) {
             let entries: Vec<Entry> = kinds
                 .iter()
                 .flat_map(|kind| {
@@ -415,9 +415,10 @@ fn findings_do_not_depend_on_thread_count() {
 
 /// Compares the sweep with every millisecond of two minutes, grouped by event order.
 #[test]
+#[ignore = "slow: it simulates every millisecond"]
 fn sweep_ranges_match_brute_force() {
     let mut stretches_seen = 0;
-    for (n, strategy) in effort::sampled(Strategy::plain_presets().cloned().enumerate(), 16) {
+    for (n, strategy) in Strategy::plain_presets().cloned().enumerate() {
         let mut scenario = Scenario::new(strategy, Fault::preset("none").unwrap());
         scenario.contract.retention = retryscope::model::contract::Retention::For(SimDuration::secs(60));
         scenario.contract.reads.lag = SimDuration::secs(10);
@@ -435,7 +436,7 @@ fn sweep_ranges_match_brute_force() {
         assert_eq!(found, right, "{}", scenario.strategy.name);
         stretches_seen += found.len();
     }
-    assert!(stretches_seen > effort::count(100), "{stretches_seen}");
+    assert!(stretches_seen > 100, "{stretches_seen}");
     // The lookup comes 5 s after the error, but not before 20 s. Later responses move it through an outage.
     let text = r#"{"strategy": {"key": "none", "verify": "look-alike", "verifyAfter": "20s", "backoff": "5s", "timeout": "1m"},
                    "fault": [{"call": 1, "service": "error-before"}, {"down": {"from": "24s", "until": "25s"}}]}"#;
@@ -452,7 +453,7 @@ fn sweep_ranges_match_brute_force() {
     let limited = r#"{"strategy": {"key": "none", "verify": "look-alike", "verifyAfter": "20s", "backoff": "0s", "timeout": "1m"},
                       "fault": [{"call": 1, "service": {"rate-limited": {"retryAfter": "5s"}}},
                                 {"down": {"from": "24s", "until": "25s"}}]}"#;
-    for text in effort::sampled([text, resends, grown, limited], 4) {
+    for text in [text, resends, grown, limited] {
         let scenario = Scenario::from_json(text).unwrap();
         let [found, right] = stretches(&scenario, &scenario.fault.plan, 30_000);
         assert_eq!(found, right, "{text}");
@@ -516,7 +517,7 @@ fn an_interrupted_search_certifies_nothing_wherever_the_interrupt_falls() {
         };
         let steps = interrupted(u64::MAX).1;
         assert!(steps > 100, "{steps}");
-        for at in effort::sampled(0..steps - 1, 59).chain([steps - 1, steps]) {
+        for at in effort::sampled(0..steps - 1, 251).chain([steps - 1, steps]) {
             let (search, _) = interrupted(at);
             assert_eq!(search.is_done(), at == steps, "interrupted at step {at} of {steps}");
             let (done, of) = search.progress();
@@ -617,6 +618,7 @@ fn a_policy_that_hardly_ever_gives_up_is_not_searched_for_hours() {
 }
 
 #[test]
+#[ignore = "slow: it visits every plan three times"]
 fn findings_match_the_visited_plans() {
     let mut naive = scenario("naive-retry", "keyed");
     naive.about = Scenario::from_json(include_str!("../../../assets/scenario-email.json")).unwrap().about;
@@ -697,11 +699,12 @@ fn a_worse_outcome_does_not_hide_a_duplicate() {
 /// Tries every pair of jittered delays with every fault. The search must find the same outcomes and, without late
 /// messages, the same event orders.
 #[test]
+#[ignore = "slow: it simulates every millisecond"]
 fn searched_jitter_covers_every_millisecond() {
     const LONGEST: u64 = 9;
     let short_lived = r#"{"retention": "21ms", "reads": {"byKey": false, "lag": "5ms"}}"#;
     let mut outcomes = BTreeSet::new();
-    for strategy in effort::sampled(["guard", "naive-retry", "verify-then-retry", "pinned-intent-key"], 4) {
+    for strategy in ["guard", "naive-retry", "verify-then-retry", "pinned-intent-key"] {
         let mut scenario = Scenario { contract: json::from_str(short_lived).unwrap(), ..small(strategy) };
         scenario.strategy.backoff =
             json::from_str(&format!(r#"{{"first": "{LONGEST}ms", "jitter": "full"}}"#)).unwrap();
@@ -715,7 +718,7 @@ fn searched_jitter_covers_every_millisecond() {
             vec![FaultKind::ResponseLate],
             vec![FaultKind::Copied],
         ];
-        for kinds in effort::sampled(searches, 3) {
+        for kinds in searches {
             let late = |kind: &FaultKind| if kind.is_late() { 3..=40 } else { 0..=0 };
             let entries: Vec<Entry> =
                 kinds.iter().flat_map(|kind| late(kind).map(move |ms| (kind.is_of_lookup(), *kind, ms))).collect();

@@ -149,7 +149,7 @@ fn unsafe_result() -> Advice {
 fn every_fix_has_one_procedure_which_agrees_with_its_scenario() {
     let stand_in = unsafe_result();
     let mut procedures = BTreeSet::new();
-    for answered in generated_answers().take(if effort::is_thorough() { 400 } else { 15 }) {
+    for answered in generated_answers().take(effort::either(400, 6)) {
         procedures
             .insert(assert_has_the_procedure_of_its_scenario(&answered, &without_search(&answered.run, &stand_in)));
     }
@@ -157,6 +157,7 @@ fn every_fix_has_one_procedure_which_agrees_with_its_scenario() {
 }
 
 #[test]
+#[ignore = "slow: it judges a client"]
 fn a_safe_client_gets_one_procedure_which_agrees_with_its_scenario() {
     let may_be_safe = |Answered { run, .. }: &Answered| {
         let contract = &run.settings().contract;
@@ -169,7 +170,7 @@ fn a_safe_client_gets_one_procedure_which_agrees_with_its_scenario() {
     let judged =
         generated_answers().filter(may_be_safe).map(|answered| (Advice::judge(&answered.run, &NEVER), answered));
 
-    for (advice, answered) in judged.filter(|(advice, _)| advice.is_safe()).take(effort::count(12)) {
+    for (advice, answered) in judged.filter(|(advice, _)| advice.is_safe()).take(12) {
         assert_has_the_procedure_of_its_scenario(&answered, &advice);
     }
 }
@@ -380,7 +381,7 @@ fn the_lease_for_a_long_job_outlasts_it_and_passes_the_check() {
 
 #[test]
 fn names_stay_text_in_markdown() {
-    for name in ["<b>x</b>", "[x](y)", "*x* `<i>`"] {
+    for name in effort::sampled(["<b>x</b>", "[x](y)", "*x* `<i>`"], 3) {
         let effect = json!({ "noun": name, "plural": format!("{name}s"), "verb": name, "done": name });
         let task = json!({ "id": "a", "tool": name, "args": { name: 1, "amountCents": 5 }, "effect": effect });
         let contract = json!({ "name": name, "keys": "ignored" });
@@ -468,7 +469,7 @@ fn a_pinned_key_without_saved_state_is_safe_only_if_its_record_survives() {
 #[test]
 fn the_setup_says_if_its_retention_is_a_guess() {
     for (contract, answers, is_guess) in
-        [("keyed", "retention=not-sure", true), ("paypal", "", true), ("stripe-v1", "", false)]
+        effort::sampled([("keyed", "retention=not-sure", true), ("paypal", "", true), ("stripe-v1", "", false)], 3)
     {
         let report = report(contract, answers);
 

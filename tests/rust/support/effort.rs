@@ -11,7 +11,12 @@ pub(crate) fn count<N: Div<Output = N> + From<u8>>(all: N) -> N {
     if is_thorough() { all } else { all / N::from(10) }
 }
 
+/// `all` in a thorough run, otherwise `sample`.
+pub(crate) fn either<T>(all: T, sample: T) -> T {
+    if is_thorough() { all } else { sample }
+}
+
 /// Every item in a thorough run, otherwise every `step`-th.
 pub(crate) fn sampled<T>(items: impl IntoIterator<Item = T>, step: usize) -> impl Iterator<Item = T> {
-    items.into_iter().step_by(if is_thorough() { 1 } else { step })
+    items.into_iter().step_by(either(1, step))
 }

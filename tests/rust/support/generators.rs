@@ -291,3 +291,8 @@ pub(crate) fn times(cases: u32) -> ProptestConfig {
         ..ProptestConfig::default()
     }
 }
+
+/// `all` cases of a property in a thorough run, otherwise `sample`.
+pub(crate) fn times_or(all: u32, sample: u32) -> ProptestConfig {
+    ProptestConfig { cases: effort::either(all, sample), ..times(all) }
+}

@@ -7,6 +7,7 @@ use retryscope_screen::app::{App, Screen};
 use retryscope_screen::lesson::state::LessonState;
 use retryscope_screen::theme::Appearance;
 
+use crate::support::effort;
 use crate::tui::paint::{open_file, opened, paint, press, screen, text, words};
 
 const SIZES: [(u16, u16); 4] = [(60, 18), (80, 24), (120, 40), (200, 55)];
@@ -17,6 +18,7 @@ fn flat(app: &mut App, size: (u16, u16)) -> String {
 }
 
 #[test]
+#[ignore = "slow: it waits for two searches"]
 fn enter_leads_through_the_questions_to_the_advice_and_the_recipe() {
     let mut app = opened();
     press(&mut app, "y");
@@ -61,9 +63,10 @@ fn enter_leads_through_the_questions_to_the_advice_and_the_recipe() {
 
 #[test]
 fn the_advice_sends_once_until_the_retention_is_stated() {
-    for (keys, heading) in
-        [("y = =", "(send once)"), ("y = ← =", "(pin the key)"), ("y Tab 2 4 h Enter =", "(pin the key)")]
-    {
+    for (keys, heading) in effort::sampled(
+        [("y = =", "(send once)"), ("y = ← =", "(pin the key)"), ("y Tab 2 4 h Enter =", "(pin the key)")],
+        3,
+    ) {
         let mut app = opened();
 
         press(&mut app, keys);
@@ -75,14 +78,14 @@ fn the_advice_sends_once_until_the_retention_is_stated() {
 
 #[test]
 fn one_key_previews_the_fix_from_any_page_of_the_advice() {
-    for keys in ["=", "Enter =", "Enter Enter ="] {
+    for keys in effort::sampled(["=", "Enter =", "Enter Enter ="], 3) {
         let mut app = opened();
         press(&mut app, "y = ← → =");
         assert!(flat(&mut app, (120, 40)).contains("= preview"), "{}", screen(&app));
 
         press(&mut app, keys);
 
-        for size in SIZES {
+        for size in effort::sampled(SIZES, 4) {
             let shown = flat(&mut app, size);
             assert!(shown.contains("Preview with the fix: safe, if"), "{keys}\n{shown}");
             assert!(!shown.contains("= preview"), "{keys}\n{shown}");
@@ -91,6 +94,7 @@ fn one_key_previews_the_fix_from_any_page_of_the_advice() {
 }
 
 #[test]
+#[ignore = "slow: it waits for two searches"]
 fn a_preview_that_shows_a_duplicate_says_that_the_fix_does_not_cover_it() {
     let mut app = opened();
     press(&mut app, "1 y ← =");

@@ -16,6 +16,7 @@ use serde_json::json;
 
 use crate::compat::challenges::grading::{earlier, earlier_with};
 use crate::core::challenges::Mark;
+use crate::support::effort;
 use crate::support::text::{assert_contains, assert_lacks};
 use crate::tui::game::{self, play};
 use crate::tui::paint::{app, paint, press_in_vain, screen, text, words};
@@ -223,7 +224,7 @@ fn other_screens_return_to_the_open_challenge() {
     play(&mut app, "deliver lose deliver");
     let done = screen(&app);
 
-    for keys in ["s Esc", "s s", "o Esc", "o Enter Esc Esc", "e e"] {
+    for keys in effort::sampled(["s Esc", "s s", "o Esc", "o Enter Esc Esc", "e e"], 3) {
         play(&mut app, keys);
         assert_eq!(screen(&app), done, "{keys}");
     }

@@ -9,10 +9,10 @@ use retryscope_screen::app::App;
 use retryscope_screen::explain::code::Change;
 use retryscope_screen::theme::Appearance;
 
-use crate::support::generators::any_spec;
+use crate::support::effort;
+use crate::support::generators::{any_spec, times_or};
 use crate::tui::lesson::{EXPLORE, page_named};
 use crate::tui::paint::{SIZE, find, open, open_spec, opened, paint, press, row, screen, selected_run, text, words};
-use crate::tui::sample::times_or;
 
 fn flaws(app: &App) -> Vec<(String, &'static str)> {
     let lines = app.code().expect("code").lines.into_iter();
@@ -27,7 +27,7 @@ fn finished(scenario: &str) -> App {
 
 #[test]
 fn every_strategy_shows_its_whole_code_with_air_around_it() {
-    for strategy in Strategy::plain_presets().cloned() {
+    for strategy in effort::sampled(Strategy::plain_presets().cloned(), 4) {
         let mut app = open(&Scenario::new(strategy, Fault::presets()[1].clone()), Appearance::default());
         press(&mut app, "End");
         let lines = app.code().expect("code").lines;

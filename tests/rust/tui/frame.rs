@@ -16,7 +16,7 @@ const SIZES: [(u16, u16); 6] = [SIZE, (120, 40), (80, 30), (100, 30), (100, 36),
 fn all_16_runs_have_one_frame_from_start_to_end() {
     for size in sampled(SIZES.into_iter().chain([(60, 18)]), 6) {
         let mut frames = BTreeSet::new();
-        for scenario in Scenario::presets() {
+        for scenario in sampled(Scenario::presets(), 5) {
             let mut app = open(&scenario, Appearance::default());
             for key in ["]", "End", "Home"] {
                 press(&mut app, key);
@@ -72,8 +72,8 @@ fn a_larger_terminal_never_has_fewer_rows_for_the_stage_and_its_status() {
             let is_next = |(y, row): &(u16, &str)| *y > stage.bottom && (row.contains('●') || row.contains("? help"));
             (0..).zip(stage.screen.lines()).find(is_next).map_or(size.1, |(y, _)| y) - stage.top
         };
-        for columns in sampled([80, 120, 60, 100, 200], 3) {
-            let heights: Vec<u16> = (18..=56).map(|height| rows((columns, height))).collect();
+        for columns in sampled([80, 120, 60, 100, 200], 5) {
+            let heights: Vec<u16> = sampled(18..=56, 3).map(|height| rows((columns, height))).collect();
             assert!(heights.is_sorted(), "{columns} columns: {heights:?}");
         }
     }

@@ -114,7 +114,7 @@ fn the_first_level_from_its_start_to_the_fix() {
 
 #[test]
 fn a_win_names_its_moves_its_cause_and_its_fix_if_there_is_room() {
-    for (number, moves, cause, fix) in WINS {
+    for (number, moves, cause, fix) in sampled(WINS, 3) {
         let app = level(number, moves);
         for size in sampled([(120, 40), (200, 55)], 2) {
             let shown = text(&paint(&app, size));
@@ -215,7 +215,7 @@ fn no_stop_shows_the_future_and_each_shows_its_goal_and_its_buttons() {
     let times = Regex::new(r"\d\d:\d\d").unwrap();
     let tick = Regex::new(r"^ *(\d\d:\d\d) +┊[ ┊│]*$").unwrap();
     let mut state = 1_usize;
-    for number in [1, 2, 3, 5, 7, 9, 10, 11, 12, 13, 14] {
+    for number in sampled([1, 2, 3, 5, 7, 9, 10, 11, 12, 13, 14], 3) {
         let mut app = level(number, "");
         for round in sampled(0..24, 13) {
             while let Some(position) = app.visible_game().filter(|position| !position.is_over()) {

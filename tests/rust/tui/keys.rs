@@ -34,8 +34,8 @@ fn an_unbound_key_shows_a_hint() {
 /// A global key either works or explains why it does not.
 #[test]
 fn global_keys_respond_on_every_screen() {
-    for opener in sampled(["Home", "s", "o", "e", "w", "x", "c", "i", "j", "y", "d"], 2) {
-        for key in ["s", "e", "l", "o", "j", "d", "t", "n", "g", "?", ".", "m"] {
+    for (round, opener) in ["Home", "s", "o", "e", "w", "x", "c", "i", "j", "y", "d"].into_iter().enumerate() {
+        for key in staggered(["s", "e", "l", "o", "j", "d", "t", "n", "g", "?", ".", "m"], 11, round) {
             let mut app = opened();
             press_unchecked(&mut app, &format!("] ] {opener}"));
             let before = paint(&app, SIZE);
@@ -89,7 +89,7 @@ const MENU: [Context; 13] = {
 #[test]
 fn the_menu_leads_from_every_screen_to_every_other() {
     for (round, opener) in ["", "s", "w", "l", "c", "o", "j Enter Enter 1 Enter"].into_iter().enumerate() {
-        for (index, context) in staggered(MENU.into_iter().enumerate(), 5, round) {
+        for (index, context) in staggered(MENU.into_iter().enumerate(), MENU.len(), round) {
             let mut app = open_at("naive-retry", "lost-ack", 35);
             press(&mut app, &format!("{opener} m"));
             press_unchecked(&mut app, &"↓ ".repeat(index + 1));

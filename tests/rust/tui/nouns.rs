@@ -39,7 +39,7 @@ fn assert_no_payment(shown: &str) {
 #[test]
 fn every_event_uses_the_noun_and_the_id_of_the_task() {
     for (task, id, size) in [(email(), "em_1", (80, 24)), (ticket(), "ti_1", (120, 40))] {
-        for scenario in sampled(scenarios(&task), 3) {
+        for scenario in sampled(scenarios(&task), 7) {
             let mut app = open(&scenario, Appearance::default());
             let trace = app.trace().clone();
             for event in trace.events() {

@@ -89,15 +89,16 @@ fn settled(app: &mut App) -> String {
 }
 
 #[test]
+#[ignore = "slow: it waits for a search or a map"]
 fn esc_returns_to_every_place_from_every_entry_of_the_menu() {
-    for (round, (root, keys, exceptions)) in sampled(ROUTES, 6).enumerate() {
+    for (root, keys, exceptions) in ROUTES {
         let mut app = root();
         // The map has a run for each cell.
         app.set_terminal_size(Size::new(48, 16));
         press(&mut app, keys);
         let before = settled(&mut app);
         let entries = MENU.iter().enumerate().filter(|(_, entry)| !exceptions.contains(entry));
-        for (row, entry) in staggered(entries, 11, round) {
+        for (row, entry) in entries {
             press_unchecked(&mut app, &format!("m {}", "↓ ".repeat(row)));
             assert!(screen(&app).lines().any(|line| line.contains('▸') && line.contains(entry)), "{entry}");
             press_unchecked(&mut app, "Enter");
@@ -123,7 +124,7 @@ fn esc_returns_to_every_place_of_a_seat_from_every_entry_of_its_menu() {
         ("m Enter x ↓", &["Explore", "What if"]),
         ("m Enter c ↓", &["Compare"]),
     ];
-    for (round, (keys, exceptions)) in routes.into_iter().enumerate() {
+    for (round, (keys, exceptions)) in sampled(routes, 3).enumerate() {
         let mut seat = Seat::resumed(&template, &Standing::default(), Theme::Dark, Spawner::new(drop));
         let mut after = |keys: &str| {
             keys.split_whitespace().for_each(|key| seat.handle_input(&SeatInput::Key(key.to_owned())));

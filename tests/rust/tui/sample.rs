@@ -1,9 +1,6 @@
 //! Samples for the tests that draw many frames for each case.
 
-use proptest::test_runner::Config;
-
 use crate::support::effort::{is_thorough, sampled};
-use crate::support::generators::times;
 
 /// Like `sampled`, but each `round` of an outer loop starts one item later, so `step` rounds cover every item.
 pub(crate) fn staggered<T>(items: impl IntoIterator<Item = T>, step: usize, round: usize) -> impl Iterator<Item = T> {
@@ -12,9 +9,4 @@ pub(crate) fn staggered<T>(items: impl IntoIterator<Item = T>, step: usize, roun
 
     let start = if is_thorough() { 0 } else { round % step };
     sampled(items.into_iter().skip(start), step)
-}
-
-/// `all` cases of a property in a thorough run, otherwise `sample`.
-pub(crate) fn times_or(all: u32, sample: u32) -> Config {
-    Config { cases: if is_thorough() { all } else { sample }, ..times(all) }
 }

@@ -152,7 +152,7 @@ fn every_screen_uses_the_effect_noun_of_the_scenario() {
     let moments = ["] ] ]", "End"].into_iter();
     let stories = moments.flat_map(|moment| at_an_instant.map(|keys| format!("{moment} {keys}")));
     for keys in
-        sampled(stories.chain(["e Tab Tab Tab", "y = Enter Enter", "y ↓ ↓ ↓ ↓ → = Enter"].map(str::to_owned)), 3)
+        sampled(stories.chain(["e Tab Tab Tab", "y = Enter Enter", "y ↓ ↓ ↓ ↓ → = Enter"].map(str::to_owned)), 9)
     {
         let mut app = open(&email, Appearance::default());
         app.set_terminal_size(Size::new(160, 60));

@@ -203,7 +203,7 @@ fn the_advice_wraps_its_options_and_its_answers_on_a_phone() {
         let mut phone = Phone::new(&SeatTemplate::new(&Challenges::default()), size);
         phone.keys("Esc y");
         // Each of the ten questions has at most six options.
-        for key in ["→ → → → → ↓"; 10].join(" ").split(' ') {
+        for key in ["→ → → → → ↓"; 10].join(" ").split(' ').take(effort::either(60, 12)) {
             let shown = phone.text();
             let (_title_bar, body) = shown.split_once('\n').expect("a title bar");
             assert!(!body.contains('…'), "{shown}");
@@ -451,7 +451,7 @@ fn buttons_lead_to_no_sentence_that_names_a_key_or_a_missing_button() {
 
     let levels = (0..SOLUTIONS.len()).map(|level| format!("Esc {}Enter", "↓ ".repeat(level)));
     let screens = ["Esc s", "Esc s Enter End", "Esc s Enter x", "Esc s Enter c", "Esc y =", "Esc y → → =", "Esc y p"];
-    for start in effort::sampled(levels.rev(), 14).chain(effort::sampled(screens, 3).map(str::to_owned)) {
+    for start in effort::sampled(levels, 14).chain(effort::sampled(screens, 7).map(str::to_owned)) {
         let mut phone = Phone::new(&template, PHONES[2]);
         phone.keys(&start);
         phone.search();
@@ -485,10 +485,10 @@ fn any_input() -> impl Strategy<Value = SeatInput> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(if effort::is_thorough() { 60 } else { 2 }))]
+    #![proptest_config(ProptestConfig::with_cases(effort::either(60, 2)))]
 
     #[test]
-    fn no_input_leads_a_seat_beyond_its_screens(inputs in prop::collection::vec(any_input(), 150)) {
+    fn no_input_leads_a_seat_beyond_its_screens(inputs in prop::collection::vec(any_input(), effort::either(150, 30))) {
         let mut phone = Phone::upright();
         for input in inputs {
             phone.seat.handle_input(&input);

@@ -12,6 +12,7 @@ use retryscope::trace::{EventKind, Payload, Refusal, Response, Trace};
 use retryscope_core::what_if::WhatIfQuestion;
 use retryscope_screen::app::{App, Screen};
 
+use crate::support::effort;
 use crate::tui::lesson::{each_page, first_question, forward, is_question, lesson, page_named};
 use crate::tui::paint::{open_file, paint, press, press_unchecked, row, screen, text, words};
 use crate::tui::sample::staggered;
@@ -23,13 +24,17 @@ use crate::tui::what_if::reasons::assert_credits_are_earned;
 const LARGE: (u16, u16) = (200, 55);
 
 /// Visits each run of the built-in lesson, including its prepared answers, on the first page that shows all of it.
-fn each_run_of_lesson(mut visit: impl FnMut(&mut App)) {
+/// A quick run visits only every `step`-th.
+fn each_run_of_lesson(step: usize, mut visit: impl FnMut(&mut App)) {
     let mut seen: Vec<RunSpec> = Vec::new();
     each_page(lesson(), |app| {
         let shows_run = app.drawn_screen() == Screen::Run && app.slide().is_none() && !is_question(app.lesson_state());
         if shows_run && !seen.contains(app.trace().spec()) {
+            let is_sampled = seen.len().is_multiple_of(effort::either(1, step));
             seen.push(app.trace().spec().clone());
-            visit(app);
+            if is_sampled {
+                visit(app);
+            }
         }
     });
     assert!(seen.len() > 30, "only {} runs", seen.len());
@@ -136,7 +141,7 @@ fn selected_outcome(app: &App) -> String {
 
 #[test]
 fn what_if_starts_from_the_run_of_the_page() {
-    each_run_of_lesson(|app| {
+    each_run_of_lesson(5, |app| {
         let on_page = app.trace().clone();
 
         press_unchecked(app, "x");
@@ -149,7 +154,7 @@ fn what_if_starts_from_the_run_of_the_page() {
 
 #[test]
 fn every_row_of_what_if_describes_the_runs_beside_it() {
-    each_run_of_lesson(|app| {
+    each_run_of_lesson(7, |app| {
         let page_number = app.lesson_state().page_number_and_count().0;
         for (index, question) in staggered(WhatIfQuestion::ALL.iter().enumerate(), 12, page_number) {
             press_unchecked(app, &format!("x 1 {}", "↓ ".repeat(index)));
@@ -178,7 +183,7 @@ fn every_row_of_what_if_describes_the_runs_beside_it() {
 fn a_run_has_one_outcome_in_what_if_from_whichever_page_it_is_reached() {
     let mut outcomes: BTreeMap<String, Vec<String>> = BTreeMap::new();
 
-    each_run_of_lesson(|app| {
+    each_run_of_lesson(1, |app| {
         // The last question replaces the page's fault, so several pages lead to one run.
         press_unchecked(app, "x ↑");
         if let [_, changed] = app.visible_runs()[..] {
@@ -195,7 +200,7 @@ fn a_run_has_one_outcome_in_what_if_from_whichever_page_it_is_reached() {
 
 #[test]
 fn why_describes_the_run_of_the_page() {
-    each_run_of_lesson(|app| {
+    each_run_of_lesson(5, |app| {
         let on_page = app.trace().clone();
 
         press_unchecked(app, "w");
@@ -215,7 +220,7 @@ fn why_describes_the_run_of_the_page() {
 fn why_offers_its_fix_in_a_small_window() {
     let mut with_fix = 0;
 
-    each_run_of_lesson(|app| {
+    each_run_of_lesson(5, |app| {
         press_unchecked(app, "w");
         let [large, small] = [LARGE, (60, 18)].map(|size| text(&paint(app, size)));
         assert_eq!(small.contains("Enter watch the fix"), large.contains("Enter watch the fix"), "{small}");
@@ -223,7 +228,7 @@ fn why_offers_its_fix_in_a_small_window() {
         press_unchecked(app, "Esc");
     });
 
-    assert!(with_fix > 10);
+    assert!(with_fix > effort::count(10));
 }
 
 #[test]
@@ -261,6 +266,7 @@ fn a_rewording_without_a_retry_is_not_called_already_true() {
 }
 
 #[test]
+#[ignore = "slow: it compares on every page"]
 fn compare_opens_finished_from_a_page_that_has_shown_every_effect() {
     let mut pages_that_end_early = 0;
     each_page(lesson(), |app| {

@@ -8,6 +8,7 @@ use retryscope_screen::app::App;
 use retryscope_screen::frame::window::SIZE_MIN;
 use retryscope_screen::theme::{Appearance, Theme};
 
+use crate::support::effort;
 use crate::tui::paint::{self, opened, paint, presets_and_cases, press, press_unchecked, sampled, text};
 use crate::tui::stage::Stage;
 
@@ -86,8 +87,8 @@ fn seconds(app: &mut App, secs: u64) {
 #[test]
 fn every_screen_renders_at_sampled_sizes_and_in_every_theme() {
     let sizes = (0..=60).flat_map(|columns| (0..=40).map(move |rows| (columns, rows)));
-    let sizes: Vec<(u16, u16)> = sampled(sizes, 23).chain(sampled(ODD, 3)).collect();
-    for (n, keys) in sampled(SCREENS.iter().enumerate(), 6) {
+    let sizes: Vec<(u16, u16)> = sampled(sizes, 47).chain(sampled(ODD, 3)).collect();
+    for (n, keys) in sampled(SCREENS.iter().enumerate(), 19) {
         let mut app = opened();
         app.set_terminal_size(paint::SIZE.into());
         seconds(&mut app, 37);
@@ -113,7 +114,7 @@ fn every_screen_renders_at_sampled_sizes_and_in_every_theme() {
 /// Sizes and themes rotate.
 #[test]
 fn every_run_renders_at_and_after_each_event() {
-    for (n, scenario) in presets_and_cases().enumerate() {
+    for (n, scenario) in sampled(presets_and_cases().enumerate(), 3) {
         let mut app = paint::open(&scenario, Appearance::default());
         let mut instants: Vec<Time> =
             app.trace().events().iter().flat_map(|event| [event.at, event.at + TICK]).collect();
@@ -233,7 +234,7 @@ fn verdicts(buffer: &Buffer) -> Vec<(u16, u16)> {
 fn no_name_breaks_a_border() {
     let mut plain = named("mine");
     press(&mut plain, "s");
-    for (n, name) in hostile().iter().enumerate() {
+    for (n, name) in sampled(hostile().iter().enumerate(), 4) {
         let mut app = named(name);
         let moments = [0, 2, 37, 39, 90, 92].into_iter().flat_map(|secs| SIZES.map(|size| (secs, size)));
         for (secs, size) in sampled(moments.cycle().skip(n).take(30), 17) {
@@ -262,7 +263,7 @@ fn every_name_is_on_every_screen_that_shows_a_plain_name() {
     };
 
     let mut screens_with_name = 0;
-    for (n, name) in sampled(hostile().iter().enumerate(), 2) {
+    for (n, name) in sampled(hostile().iter().enumerate(), 9) {
         for (m, keys) in sampled(SCREENS.iter().enumerate().cycle().skip(n).take(SCREENS.len()), 15) {
             let size = SIZES[(n + m) % SIZES.len()];
             // `paint` checks the screen, also for a name that is empty or invisible.
@@ -276,7 +277,7 @@ fn every_name_is_on_every_screen_that_shows_a_plain_name() {
             }
         }
     }
-    assert!(screens_with_name >= 10, "{screens_with_name}");
+    assert!(screens_with_name >= effort::either(10, 2), "{screens_with_name}");
 }
 
 fn cut(name: &str) -> String {

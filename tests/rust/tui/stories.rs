@@ -13,11 +13,11 @@ use retryscope_screen::keys::ControlFlow;
 use retryscope_screen::runs::clock;
 use retryscope_screen::theme::{Appearance, Theme};
 
+use crate::support::generators::times_or;
 use crate::tui::paint::{
     SIZE, open, opened, paint, part_of_row, press, press_in_vain, press_unchecked, row, sampled, screen, selected_run,
     words,
 };
-use crate::tui::sample::times_or;
 use crate::tui::stage::Stage;
 
 /// A two-line digest of the screen.
@@ -248,9 +248,14 @@ fn caps_lock_and_other_layouts() {
         story
     };
     let latin = frames("] [ s s t c Esc b b f ? Esc p P o Esc d Esc m m s z Z s");
-    assert_eq!(frames("] [ S S T c Esc B B f ? Esc p P O Esc D Esc M M S z Z S"), latin, "caps lock");
-    assert_eq!(frames("ъ х ы ы е с Esc и и а F1 Esc з З щ Esc в Esc ь ь ы я Я ы"), latin, "Cyrillic");
-    assert_eq!(frames("] [ σ σ τ ψ Esc β β φ ? Esc π Π ο Esc δ Esc μ μ σ ζ Ζ σ"), latin, "Greek");
+    let layouts = [
+        ("Cyrillic", "ъ х ы ы е с Esc и и а F1 Esc з З щ Esc в Esc ь ь ы я Я ы"),
+        ("caps lock", "] [ S S T c Esc B B f ? Esc p P O Esc D Esc M M S z Z S"),
+        ("Greek", "] [ σ σ τ ψ Esc β β φ ? Esc π Π ο Esc δ Esc μ μ σ ζ Ζ σ"),
+    ];
+    for (layout, keys) in sampled(layouts, 3) {
+        assert_eq!(frames(keys), latin, "{layout}");
+    }
     for quit in ["q", "Q", "й", "Й", "F10"] {
         assert!(frames(quit)[0].starts_with("Quit(0)"), "{quit}");
     }
@@ -330,7 +335,7 @@ fn assert_valid(app: &App) {
 }
 
 proptest! {
-    #![proptest_config(times_or(200, 6))]
+    #![proptest_config(times_or(200, 1))]
 
     #[test]
     fn any_keys_leave_a_valid_state(names in proptest::collection::vec((0..KEYS.len(), 0_u64..400), 0..60)) {

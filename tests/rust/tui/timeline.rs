@@ -148,7 +148,7 @@ fn the_picture_and_the_status_of_the_16_runs_agree_with_the_trace_at_every_tick(
     let runs = [SIZE, LARGE].into_iter().flat_map(|size| Scenario::presets().map(move |run| (run, size)));
     for (scenario, size) in sampled(runs, 5) {
         let mut app = open(&scenario, Appearance::default());
-        for at in sampled(ticks(&app), 3) {
+        for at in sampled(ticks(&app), 9) {
             app.set_clock(at);
             assert_agrees_with_the_trace(&app, size);
 

@@ -105,11 +105,11 @@ fn tiny_sizes() -> impl Iterator<Item = (u16, u16)> {
 #[test]
 fn no_key_panics_on_any_screen_or_popup() {
     let layer_of = |app: &App| (app.active_key_context(), app.overlay().as_ref().map(discriminant));
-    for (round, place) in PLACES.iter().enumerate() {
-        for (key_round, name) in staggered(all_keys().iter().enumerate(), 8, round) {
+    for (round, place) in sampled(PLACES.iter().enumerate(), 2) {
+        for (key_round, name) in staggered(all_keys().iter().enumerate(), 94, round) {
             let mut app = place.open();
             let layer = layer_of(&app);
-            for size in staggered(tiny_sizes(), 12, round + key_round) {
+            for size in staggered(tiny_sizes(), 24, round + key_round) {
                 // Opening takes longer than a key, so an app serves until the key leaves its screen.
                 if layer_of(&app) != layer {
                     app = place.open();

@@ -7,6 +7,7 @@ use retryscope::model::gallery;
 use retryscope_screen::app::App;
 use retryscope_screen::theme::Appearance;
 
+use crate::support::effort;
 use crate::tui::paint::{SIZE, app, at_end, opened, paint, press_unchecked, row, sampled, text, words};
 
 /// Terms that only files and reports use, and field names such as `verifyKnowsLag`.
@@ -61,7 +62,7 @@ fn no_screen_uses_jargon() {
     let runs = [("verify-then-retry", "late-commit"), ("escalate-at-once", "lost-ack")];
     let mut found = Vec::new();
     for (strategy, fault) in sampled(runs, 2) {
-        for keys in SCREENS {
+        for keys in sampled(SCREENS, 3) {
             let mut app = app(strategy, fault, Appearance::default());
             app.set_clock(app.end_of_run());
             found.extend(jargon_after(&mut app, keys, &jargon));
@@ -77,10 +78,10 @@ fn no_entry_of_a_list_uses_jargon() {
     for (opener, entries) in [("o", 25), ("j", 13), ("i", 70), ("i Tab Tab → ←", 1)] {
         let mut app = opened();
         found.extend(jargon_after(&mut app, opener, &jargon));
-        found.extend((0..entries).filter_map(|_| jargon_after(&mut app, "↓", &jargon)));
+        found.extend((0..effort::count(entries)).filter_map(|_| jargon_after(&mut app, "↓", &jargon)));
     }
     // The incidents have the outcomes and the settings that the 16 runs lack.
-    for (_, case) in sampled(gallery::cases(), 4) {
+    for (_, case) in sampled(gallery::cases(), 12) {
         found.extend(["", "d", "i"].into_iter().filter_map(|keys| jargon_after(&mut at_end(&case), keys, &jargon)));
     }
     assert!(found.is_empty(), "{}", found.join("\n\n"));

@@ -115,7 +115,7 @@ fn every_command_keeps_it() {
 #[test]
 fn every_export_keeps_it() {
     for format in
-        effort::sampled(["html", "svg", "cast", "txt", "ansi", "mermaid", "perfetto", "otlp", "csv", "jsonl"], 3)
+        effort::sampled(["txt", "html", "svg", "cast", "ansi", "mermaid", "perfetto", "otlp", "csv", "jsonl"], 5)
     {
         let text = String::from_utf8(run(&format!("export FILE --format {format}")).stdout).unwrap();
         assert!(text.contains("ch_1") && !text.contains("ch_2"), "{format}: {text}");

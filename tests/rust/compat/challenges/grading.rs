@@ -14,8 +14,8 @@ use serde_json::{Value, json};
 use super::stored_text;
 use crate::compat::fixtures;
 use crate::core::challenges::{Mark, assert_grade};
+use crate::support::folders;
 use crate::support::text::{assert_contains, assert_starts_with};
-use crate::support::{effort, folders};
 
 pub(super) fn all_earlier() -> Vec<Challenge> {
     let paths = folders::entries(fixtures("fcd44bd1").join("files/challenges"));
@@ -139,8 +139,9 @@ fn the_true_run_solves_every_diagnosis() {
 }
 
 #[test]
+#[ignore = "slow: it searches for the best fix of each challenge"]
 fn every_fix_starts_with_a_flaw_that_can_be_fixed() {
-    for challenge in effort::sampled(earlier_of_kind(Kind::Fix), 3) {
+    for challenge in earlier_of_kind(Kind::Fix) {
         let name = &challenge.name;
 
         let begins = submit(&challenge, &start(&challenge));
@@ -230,6 +231,7 @@ fn a_policy_solves_its_challenge_only_after_its_last_flaw_is_fixed() {
 
 /// Under two faults, more attempts mean fewer escalations.
 #[test]
+#[ignore = "slow: it searches for the best fix of a challenge"]
 fn a_correct_policy_is_compared_with_the_best_score() {
     let challenge = earlier("Survive two faults");
     let par = challenge.best_fix_score().expect("a solvable challenge");

@@ -234,22 +234,17 @@ fn approval(policy: &Value) -> Option<Vec<(&'static str, Option<u64>)>> {
 }
 
 #[test]
+#[ignore = "slow: it attacks hundreds of policies"]
 fn whatever_breaks_an_approved_policy_violates_a_named_assumption() {
     let mut random = TestRunner::new(times(1));
     let policies = nearly_sound_policy();
-    let count: usize = if effort::is_thorough() { 600 } else { 12 };
+    let count: usize = 600;
 
     let mut approved = 0;
     let mut explained = 0;
     let mut unexplained = Vec::new();
     for _ in 0..count {
         let policy = policies.new_tree(&mut random).unwrap().current();
-        // Judging two workers with jitter takes 30 s without optimisation, so only a thorough run does that.
-        let is_slow =
-            policy["strategy"]["backoff"]["jitter"].is_string() && policy.to_string().contains("second-worker");
-        if is_slow && !effort::is_thorough() {
-            continue;
-        }
         let Some(named) = approval(&policy) else { continue };
         approved += 1;
         for attack in breaks(&policy, ATTACKS_PER_POLICY, &mut random) {
@@ -270,7 +265,7 @@ fn the_adversary_would_notice_a_missing_assumption() {
     let mut random = TestRunner::new(times(1));
     // No file can reword the key of the first, and a break of the second is too rare for a test of this length.
     let is_easy = |name: &str| !["same-arguments", "resends-connect"].contains(&name);
-    for (missing, policy) in effort::sampled(super::named().into_iter().filter(|(name, _)| is_easy(name)), 3) {
+    for (missing, policy) in effort::sampled(super::named().into_iter().filter(|(name, _)| is_easy(name)), 20) {
         let mut others = approval(&policy).unwrap();
         others.retain(|(name, _)| *name != missing);
         let is_unexplained = |attack: &Attack| !others.iter().any(|(name, limit)| attack.violates(name, *limit));

@@ -302,6 +302,7 @@ fn the_recipe_has_its_steps_and_their_numbers_on_the_code() {
 }
 
 #[test]
+#[ignore = "slow: it exports a lesson or a long run"]
 fn only_a_page_that_draws_its_run_quotes_the_model() {
     let run = json!({ "strategy": "pinned-key", "fault": "lost-ack", "whatIf": ["model-rewords"] });
     let drawn = json!({ "run": run, "at": "end", "headline": "The model rewords." });

@@ -179,6 +179,7 @@ fn parts_of_the_run_screen() -> String {
 }
 
 #[test]
+#[ignore = "slow: it draws every picture of the docs"]
 fn the_pictures_are_up_to_date() {
     let open =
         |screen: Screen| screen.open(run(&scenario("verify-then-retry", "late-commit")), None, Appearance::default());

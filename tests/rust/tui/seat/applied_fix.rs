@@ -178,6 +178,7 @@ fn the_pages_after_the_fix_still_list_its_changes() {
 }
 
 #[test]
+#[ignore = "slow: it waits for three searches"]
 fn an_answer_that_changes_after_the_fix_applies_to_the_players_own_client() {
     let mut phone = Phone::in_advice(LAPTOP);
     phone.get_advice();

@@ -114,7 +114,7 @@ fn assert_describes_its_runs(app: &App) {
 
 #[test]
 fn both_comparisons_of_every_page_describe_their_runs() {
-    each_run_of_lesson(|app| {
+    each_run_of_lesson(6, |app| {
         let on_page = app.trace().clone();
         for _ in ["by strategy", "by fault"] {
             press_unchecked(app, "c End");

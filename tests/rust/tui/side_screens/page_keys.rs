@@ -9,6 +9,7 @@ use retryscope_screen::keys::Context;
 use retryscope_screen::lesson::state::LessonState;
 use retryscope_screen::theme::Appearance;
 
+use crate::support::effort;
 use crate::tui::lesson::{first_question, lesson, page_named, turn_until};
 use crate::tui::paint::{SIZE, key, press, press_unchecked, screen};
 use crate::tui::sample::staggered;
@@ -46,11 +47,15 @@ impl Start {
         let mut paths = Vec::new();
         let mut frontier = vec![(String::new(), Vec::new())];
         for depth in 1..=3 {
+            // A sample may lead to no further place.
+            if frontier.is_empty() {
+                break;
+            }
             let candidates: Vec<_> =
                 frontier.iter().flat_map(|from| KEYS.split(' ').map(move |name| (from.clone(), name))).collect();
             frontier.clear();
             // The step shares no factor with the number of keys, so a sample has each of them.
-            let step = [1, 3, 7][depth - 1];
+            let step = [3, 22, 22][depth - 1];
             for ((path, mut route), name) in staggered(candidates, step, round) {
                 let path = format!("{path} {name}");
                 let mut app = self.open(&path);
@@ -127,7 +132,11 @@ fn assert_page_keys_lead_back(start: &Start, round: usize) {
         assert_eq!(has_asked, has_edit(start, path), "{trip} must ask exactly if it discards an edit");
         returns += 1;
     }
-    assert!(returns > paths.len() && paths.len() > 50, "{returns} trips from {} places", paths.len());
+    assert!(
+        returns > paths.len() && paths.len() > effort::either(50, 0),
+        "{returns} trips from {} places",
+        paths.len()
+    );
 }
 
 #[test]
@@ -197,8 +206,8 @@ fn a_page_key_does_its_own_job_before_it_returns() {
 
 #[test]
 fn what_if_why_and_an_explored_run_return_at_once() {
-    for opens in ["x", "w", "2", "f", "2 x", "2 w", "s x", "o", "j", "y", "e"] {
-        for name in ["PgUp", "PgDn", "Ctrl-U", "Ctrl-D"] {
+    for (round, opens) in ["x", "w", "2", "f", "2 x", "2 w", "s x", "o", "j", "y", "e"].into_iter().enumerate() {
+        for name in staggered(["PgUp", "PgDn", "Ctrl-U", "Ctrl-D"], 4, round) {
             let mut app = page_named("Naive retry");
             press(&mut app, opens);
 

@@ -92,7 +92,7 @@ fn expiries_appear_in_time_order_in_the_ledger() {
 fn two_agents_are_named_on_their_rows() {
     assert_snapshot!("two-tasks-80x24", screen(&at_end(&case("second-payment-swallowed"))));
     assert_snapshot!("two-agents-60x18", text(&paint(&at_end(&case("webhook-and-checkout-race")), (60, 18))));
-    for columns in (60..=140).step_by(4) {
+    for columns in effort::sampled((60..=140).step_by(4), 5) {
         let stage = Stage::of(&at_end(&case("second-payment-swallowed")), (columns, 24));
         let agent = stage.agent().concat();
         assert!(agent.contains("task-43") && !agent.contains("agent 2") && !agent.contains("#2"), "{}", stage.screen);

@@ -118,7 +118,7 @@ fn assert_steps(app: &mut App, stops: impl Iterator<Item = Time>, size: (u16, u1
 
 #[test]
 fn every_tick_of_the_16_runs_changes_the_picture_keeps_the_past_and_hides_the_future() {
-    for scenario in Scenario::presets() {
+    for scenario in sampled(Scenario::presets(), 5) {
         let mut app = open(&scenario, Appearance::default());
         let ticks = (0..app.trace().end().as_ms()).step_by(1_000).map(Time::from_ms);
         let mut stops: Vec<Time> = stops(&app).into_iter().chain(sampled(ticks, 50)).collect();

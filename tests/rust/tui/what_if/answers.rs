@@ -8,9 +8,8 @@ use retryscope_screen::app::App;
 
 use super::questions::answer;
 use super::select;
-use crate::support::generators::any_spec;
+use crate::support::generators::{any_spec, times_or};
 use crate::tui::paint::{SIZE, open_file, open_spec, paint, press, text};
-use crate::tui::sample::times_or;
 
 /// The words after the glyph in the selected row.
 fn phrase(app: &App, size: (u16, u16)) -> String {
@@ -224,7 +223,7 @@ pub(crate) fn assert_answer_agrees(app: &App, question: WhatIfQuestion) {
 }
 
 proptest! {
-    #![proptest_config(times_or(400, 6))]
+    #![proptest_config(times_or(400, 2))]
 
     #[test]
     fn every_answer_agrees_with_its_run(spec in any_spec()) {

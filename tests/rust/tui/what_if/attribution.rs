@@ -8,9 +8,9 @@ use retryscope_screen::screens::why::state::Why;
 use serde_json::json;
 
 use super::questions::answer;
-use crate::support::generators::any_spec;
+use crate::support::effort;
+use crate::support::generators::{any_spec, times_or};
 use crate::tui::paint::{open_spec, press};
-use crate::tui::sample::times_or;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Source {
@@ -110,7 +110,7 @@ fn check_every_question(spec: &RunSpec) {
 }
 
 proptest! {
-    #![proptest_config(times_or(400, 6))]
+    #![proptest_config(times_or(400, 2))]
 
     #[test]
     fn in_generated_runs(spec in any_spec()) {
@@ -135,7 +135,9 @@ fn each_source_is_named_even_after_a_request_that_had_no_effect() {
     ] {
         let spec = RunSpec::from_json(&file.to_string()).expect("a scenario");
         assert_eq!(check_why(&spec.simulate().expect("a short run")), Some(expected), "{file}");
-        check_every_question(&spec);
+        if effort::is_thorough() {
+            check_every_question(&spec);
+        }
     }
 }
 

@@ -5,7 +5,7 @@ use retryscope::trace::{EventKind, Message, Payload, Trace};
 use retryscope_screen::app::{App, Screen};
 use retryscope_screen::theme::Appearance;
 
-use crate::support::effort::is_thorough;
+use crate::support::effort::either;
 use crate::tui::paint::{app, paint, press, press_unchecked, sampled, text, words};
 
 fn requests(run: &Trace) -> impl Iterator<Item = &Message> {
@@ -71,7 +71,7 @@ fn every_pair_of_questions_gets_true_sentences() {
     let runs = Strategy::presets().map(|strategy| Fault::presets().map(|fault| (strategy.name.clone(), fault.name)));
     let firsts = runs.into_iter().flatten().flat_map(|run| (0..12).map(move |first| (run.clone(), first)));
     let mut pairs = 0;
-    for ((strategy, fault), first) in sampled(firsts, 55) {
+    for ((strategy, fault), first) in sampled(firsts, 192) {
         let mut app = app(&strategy, &fault, Appearance::default());
         press_unchecked(&mut app, &format!("x {} Enter", "↓ ".repeat(first)));
         for second in (0..12).filter(|second| *second != first) {
@@ -88,7 +88,7 @@ fn every_pair_of_questions_gets_true_sentences() {
             press_unchecked(&mut app, "Esc");
         }
     }
-    assert!(pairs > if is_thorough() { 70 } else { 30 });
+    assert!(pairs > either(70, 7));
 }
 
 #[test]

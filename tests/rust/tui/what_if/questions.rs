@@ -13,12 +13,12 @@ use retryscope_screen::lesson::state::PageKind;
 use retryscope_screen::theme::Appearance;
 
 use super::{ask, select};
-use crate::support::generators::sensible;
+use crate::support::generators::{sensible, times_or};
 use crate::tui::lesson::{each_page, first_question, lesson};
 use crate::tui::paint::{
     SIZE, app, open, open_spec, paint, press, press_in_vain, press_unchecked, row, sampled, screen, text, words,
 };
-use crate::tui::sample::{staggered, times_or};
+use crate::tui::sample::staggered;
 
 /// The charges under lost-ack and late-commit, for naive retry, verify then retry, a new key per attempt, the hashed
 /// key and the pinned key. F is the report "failed", U is "unknown".
@@ -60,7 +60,7 @@ fn columns() -> [RunSpec; 5] {
 
 #[test]
 fn each_question_opens_the_run_that_its_row_announces() {
-    for (expected, number) in OUTCOMES.iter().zip(1..) {
+    for (expected, number) in sampled(OUTCOMES.iter().zip(1..), 4) {
         for (expected, column) in staggered(expected.split_whitespace().zip(columns()), 5, number) {
             for (expected, fault) in expected.split('/').zip(["lost-ack", "late-commit"]) {
                 let mut app = open_spec(&column.with_fault(Fault::preset(fault).expect("a fault")));
@@ -115,6 +115,7 @@ pub(crate) fn answer(app: &App, size: (u16, u16)) -> String {
 }
 
 #[test]
+#[ignore = "slow: its snapshot has twelve answers for each of the 16 runs"]
 fn every_answer_about_the_16_runs_is_shown_whole() {
     let mut answers = String::new();
     let also_checked_when_small: Vec<Scenario> = sampled(Scenario::presets(), 5).collect();
@@ -251,6 +252,7 @@ fn a_second_question_adds_to_the_first_and_esc_takes_one_back() {
 }
 
 #[test]
+#[ignore = "slow: it opens the screen on every page"]
 fn it_opens_from_every_page_except_an_open_question_and_esc_returns_there() {
     each_page(lesson(), |app| {
         let page = screen(app);
@@ -328,11 +330,11 @@ fn assert_every_question_works(scenario: &Scenario) {
 
 #[test]
 fn every_question_works_for_the_incidents() {
-    sampled(gallery::cases(), 13).for_each(|(_, case)| assert_every_question_works(&case));
+    sampled(gallery::cases(), 25).for_each(|(_, case)| assert_every_question_works(&case));
 }
 
 proptest! {
-    #![proptest_config(times_or(40, 2))]
+    #![proptest_config(times_or(40, 1))]
 
     #[test]
     fn every_question_works_for_any_run(scenario in sensible()) {

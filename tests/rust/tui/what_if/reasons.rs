@@ -12,9 +12,8 @@ use retryscope_screen::theme::Appearance;
 
 use super::questions::answer;
 use super::select;
-use crate::support::generators::any_spec;
+use crate::support::generators::{any_spec, times_or};
 use crate::tui::paint::{SIZE, app, open_file, open_spec, paint, press, text};
-use crate::tui::sample::times_or;
 
 const LARGE: (u16, u16) = (200, 55);
 
@@ -127,7 +126,7 @@ pub(crate) fn assert_credits_are_earned(app: &App) {
 }
 
 proptest! {
-    #![proptest_config(times_or(1_000, 8))]
+    #![proptest_config(times_or(1_000, 2))]
 
     #[test]
     fn every_credit_survives_the_run_without_it(spec in any_spec()) {

@@ -18,9 +18,8 @@ use retryscope_screen::screens::why::state::Why;
 
 use super::generated::{finished_run, wrong_runs};
 use crate::support::effort;
-use crate::support::generators::sensible;
+use crate::support::generators::{sensible, times_or};
 use crate::tui::paint::{at_end, press_unchecked};
-use crate::tui::sample::times_or;
 
 fn causes(trace: &Trace) -> Vec<String> {
     Why::new(trace, trace.end()).links.into_iter().map(|link| link.sentence).collect()
@@ -367,7 +366,7 @@ fn every_duplicate_has_only_causes_that_led_to_it() {
         Regex::new(r"(?i)(request|response) (\d+)( was lost| took | was reset| but returned| arrived\.)").unwrap();
     let mut faults_before_fresh_start = 0;
     let runs = wrong_runs().filter(|run| duplicate_count(run) > 0 && run.agents().len() == 1);
-    for run in runs.take(effort::count(1_500)) {
+    for run in runs.take(effort::either(1_500, 40)) {
         let why = Why::new(&run, run.end());
         let context = format!("{:#?}\n{}", why.links, serde_json::json!(run.spec()));
         let requests: Vec<&Message> = sent_requests(&run).collect();

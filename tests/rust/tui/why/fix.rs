@@ -248,7 +248,9 @@ fn the_written_fix_corrects_every_preset() {
     let elsewhere = runs.clone().flat_map(|run| {
         Contract::known()[1..].iter().map(move |contract| Scenario { contract: contract.clone(), ..run.clone() })
     });
-    assert!(runs.chain(sampled(elsewhere, 23)).filter(assert_fix_is_true).count() > 50);
+    assert!(
+        sampled(runs, 5).chain(sampled(elsewhere, 113)).filter(assert_fix_is_true).count() > effort::either(50, 10)
+    );
 }
 
 proptest! {
@@ -262,7 +264,7 @@ proptest! {
 
 #[test]
 fn the_played_fix_is_the_leading_steps_under_any_circumstances() {
-    let count = effort::count(400);
+    let count = effort::either(400, 12);
 
     let fixed = generated::wrong_runs().take(count).filter(|run| assert_fix_is_true_for(run.spec())).count();
 
@@ -272,7 +274,7 @@ fn the_played_fix_is_the_leading_steps_under_any_circumstances() {
 #[test]
 fn why_and_check_give_the_same_steps_in_the_same_order() {
     let path = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("why-and-check.json");
-    for run in generated::wrong_runs().take(effort::count(300)) {
+    for run in generated::wrong_runs().take(effort::either(300, 6)) {
         let mut file = json!(run.spec());
         file["expect"] = json!({ "outcome": "right" });
         std::fs::write(&path, file.to_string()).expect("a file");

@@ -118,8 +118,8 @@ fn why_and_check_name_each_setting_without_which_the_run_is_right() {
     let mut omissions = Vec::new();
     for (index, (file, run)) in incidents().take(600).enumerate() {
         let decisive: Vec<&Setting> = SETTINGS.iter().filter(|setting| setting.makes_wrong(&file)).collect();
-        // A sample also has the first incident of each setting.
-        if index >= effort::count(600) && decisive.iter().all(|setting| tested.contains(setting.name)) {
+        // A sample has only the first incident of each setting.
+        if index >= effort::either(600, 0) && decisive.iter().all(|setting| tested.contains(setting.name)) {
             continue;
         }
 

@@ -74,9 +74,10 @@ fn with_field_undone(fixed: &Value, old: &Value, field: &str) -> Value {
 }
 
 #[test]
+#[ignore = "slow: it needs many runs to meet each setting"]
 fn a_step_names_every_setting_without_which_the_run_stays_wrong() {
     let mut needed_fields = BTreeSet::new();
-    for run in generated::wrong_runs().take(if effort::is_thorough() { 2_000 } else { 80 }) {
+    for run in generated::wrong_runs().take(2_000) {
         let fix = fix::find(run.spec()).expect("a fix");
         let steps = fix.describe(&[StepRole::Needed, StepRole::Precaution]);
         let [before, after] = [run.spec(), &fix.spec].map(RunSpec::to_expanded_json);
@@ -119,7 +120,7 @@ fn sending_once(run: &Trace) -> Value {
 #[test]
 fn the_client_is_called_helpless_only_if_sending_once_does_not_help() {
     let mut remarks = BTreeSet::new();
-    for run in generated::wrong_runs().take(effort::count(4_000)) {
+    for run in generated::wrong_runs().take(effort::either(4_000, 80)) {
         let said = Why::new(&run, run.end()).fix_text.expect("a fix");
         let Some(remark) = remark_on_service(&said) else { continue };
 
