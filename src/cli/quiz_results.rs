@@ -24,6 +24,8 @@ use super::quick_save::{NAMES_MAX, name_and_directory, write_under_free_name};
 use crate::room::autosave::fresh_start;
 
 const FIRST_QUIZ_STEM: &str = "quiz-before";
+/// The name in the state folder for the results of `quiz --out`. The user's own name could be that of another file there.
+const FALLBACK_STEM: &str = "quiz-results";
 /// A saved first quiz that is older than this is taken to belong to another workshop.
 const FIRST_QUIZ_AGE_MAX: Duration = Duration::from_hours(12);
 
@@ -70,9 +72,18 @@ impl QuizResults {
     }
 }
 
-/// The file that a quiz with `--out` has written, which is the only one that it may replace.
+/// The files that a quiz with `--out` has written, which are the only ones that it may replace.
 #[derive(Default)]
-pub(super) struct ResultsFile {
+pub(super) struct ResultsFiles {
+    requested: OwnFile,
+    /// The file in the state folder, for results that could not be written to the requested file.
+    fallback: OwnFile,
+    /// Which of the two has the latest results.
+    latest_path: Option<PathBuf>,
+}
+
+#[derive(Default)]
+struct OwnFile {
     last_write: Option<WrittenFile>,
 }
 
@@ -81,17 +92,35 @@ struct WrittenFile {
     content: String,
 }
 
-impl ResultsFile {
+impl ResultsFiles {
+    /// Returns the path that was used, and the reason if that is not `out`.
+    fn write(&mut self, out: &Path, content: &str) -> Result<(PathBuf, Option<String>), String> {
+        let shown_out = input::shown(out);
+        let (path, reason) = match self.requested.write(out, content) {
+            Ok(path) if path == out => (path, None),
+            Ok(path) => (path, Some(format!("{shown_out} is taken"))),
+            Err(error) => {
+                let path = path_in_state_dir(FALLBACK_STEM).and_then(|path| self.fallback.write(&path, content).ok());
+                let path = path.ok_or_else(|| files::problem(out, &error))?;
+                (path, Some(format!("{shown_out} cannot be written: {}", files::reason(&error))))
+            }
+        };
+        self.latest_path = Some(path.clone());
+        Ok((path, reason))
+    }
+}
+
+impl OwnFile {
     /// Returns the path that was used. If another program has written to `out`, that is a free name beside it.
-    fn write(&mut self, out: &Path, content: String) -> io::Result<PathBuf> {
+    fn write(&mut self, out: &Path, content: &str) -> io::Result<PathBuf> {
         let path = match &self.last_write {
             Some(last) if last.is_unchanged() => {
-                write_atomically(&last.path, &content)?;
+                write_atomically(&last.path, content)?;
                 last.path.clone()
             }
-            _ => files::numbered(out, 1..=NAMES_MAX, &content)?.0,
+            _ => files::numbered(out, 1..=NAMES_MAX, content)?.0,
         };
-        self.last_write = Some(WrittenFile { path: path.clone(), content });
+        self.last_write = Some(WrittenFile { path: path.clone(), content: content.to_owned() });
         Ok(path)
     }
 }
@@ -106,17 +135,17 @@ impl WrittenFile {
 }
 
 /// Saves the open quiz to its `--out` file, or else a workshop's quizzes, if any. Returns a status message.
-pub(super) fn save(app: &App, file: &mut ResultsFile) -> Result<String, String> {
+pub(super) fn save(app: &App, written: &mut ResultsFiles) -> Result<String, String> {
     let Some(out) = app.quiz_results_path() else { return save_workshop(app) };
     let results = QuizResults::of(app.lesson_state());
     // Starting the quiz again and paging through it must not erase the audience's answers.
-    let current = file.last_write.as_ref().map_or(out, |last| &last.path);
+    let current = written.latest_path.as_deref().unwrap_or(out);
     if results.items.iter().all(|item| item.answered == 0) && current.exists() {
         return Ok(format!("There are no new answers, so {} is unchanged.", input::shown(current)));
     }
 
-    let path = file.write(out, pretty(&results)).map_err(|error| files::problem(out, &error))?;
-    let reason = if path == out { String::new() } else { format!(", because {} is taken", input::shown(out)) };
+    let (path, reason) = written.write(out, &pretty(&results))?;
+    let reason = reason.map_or_default(|reason| format!(", because {reason}"));
     let remark = if results.unfinished { " The quiz is unfinished." } else { "" };
     Ok(format!("Saved to {}{reason}.{remark}", input::shown(&path)))
 }
@@ -152,10 +181,15 @@ fn describe_location(file: &Path) -> String {
 
 /// The fallback if the current folder cannot be written. Returns an absolute path.
 fn write_to_state_dir(stem: &str, content: &str) -> Option<PathBuf> {
+    let (path, _) = files::numbered(&path_in_state_dir(stem)?, 1..=NAMES_MAX, content).ok()?;
+    Some(path)
+}
+
+/// Creates the state folder if it is missing.
+fn path_in_state_dir(stem: &str) -> Option<PathBuf> {
     let folder = state_dir()?;
     create_private_dirs(&folder).ok()?;
-    let (path, _) = files::numbered(&folder.join(format!("{stem}.json")), 1..=NAMES_MAX, content).ok()?;
-    Some(path)
+    Some(folder.join(format!("{stem}.json")))
 }
 
 /// The newest `quiz-before*.json` in the current folder, if it is within [`FIRST_QUIZ_AGE_MAX`]. Files that cannot be

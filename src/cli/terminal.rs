@@ -13,7 +13,7 @@ use retryscope_screen::theme::{Appearance, Theme};
 
 use super::output::{Failure, print, warn};
 use super::progress::{ONE_THREAD_PER_CORE, start_thread_pool};
-use super::quiz_results::ResultsFile;
+use super::quiz_results::ResultsFiles;
 use super::values::LookOptions;
 use super::{challenge_progress, quick_save, quiz_results};
 
@@ -24,16 +24,16 @@ pub(super) fn runtime_with_saving(mut app: App) -> Runtime {
     if app.drawn_screen() != Screen::Levels {
         app.load_challenges_with(|| Challenges::new(Vec::new(), challenge_progress::load_or_default()));
     }
-    let mut results_file = ResultsFile::default();
-    Runtime::new(app, move |app, request| save(app, request, &mut results_file))
+    let mut results_files = ResultsFiles::default();
+    Runtime::new(app, move |app, request| save(app, request, &mut results_files))
 }
 
 /// Writes the file that the TUI asks for. Returns a sentence for the screen, which is empty if there is nothing to say.
-fn save(app: &App, request: SaveRequest, results_file: &mut ResultsFile) -> Result<String, String> {
+fn save(app: &App, request: SaveRequest, results_files: &mut ResultsFiles) -> Result<String, String> {
     let save_run_as_html = || quick_save::save_run(app.trace(), app.appearance().ascii);
     match request {
         SaveRequest::Progress => challenge_progress::save(&app.challenges().progress).map(|()| String::new()),
-        SaveRequest::Quiz => quiz_results::save(app, results_file),
+        SaveRequest::Quiz => quiz_results::save(app, results_files),
         SaveRequest::Page => save_run_as_html(),
         SaveRequest::Advice => match app.advice_to_save() {
             Some(advice) => quick_save::save_advice(&advice),

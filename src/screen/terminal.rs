@@ -19,6 +19,7 @@ pub mod panics;
 pub mod runtime;
 mod screen;
 mod threads;
+mod writer;
 
 use std::time::{Duration, Instant};
 use std::{fmt, io, thread};
@@ -79,6 +80,9 @@ pub trait Program {
 
     /// The time until the next animation step (at least 10 ms), or `None` to sleep until there is input.
     fn wake(&self) -> Option<Duration>;
+
+    /// Saves any work. Called when the event loop has ended for any reason, before the terminal is restored.
+    fn finish(&mut self) {}
 }
 
 /// Whether the terminal's background may change the theme that a program starts with.
@@ -127,7 +131,9 @@ pub fn run(program: &mut impl Program, theme_choice: ThemeChoice) -> Result<u8, 
     let queried_at = Instant::now();
     // The closure drops `screen` when it returns, which restores the terminal.
     let result = opened.map_err(context(CANNOT_SET_UP)).and_then(|mut screen| {
-        let status = event_loop(program, &mut screen, &inbox, theme_choice)?;
+        let result = event_loop(program, &mut screen, &inbox, theme_choice);
+        program.finish();
+        let status = result?;
         thread::sleep(QUERY_TIMEOUT.saturating_sub(queried_at.elapsed()));
         Ok(status)
     });

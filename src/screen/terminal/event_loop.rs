@@ -15,7 +15,7 @@ use retryscope_platform::{Signal, signals};
 use super::input::{Inbox, InboxMessage};
 use super::screen::{self, Screen};
 use super::{
-    CANNOT_SET_UP, CANNOT_SUSPEND, CANNOT_WRITE, Error, Program, ThemeChoice, context, exit_status_for_signal, output,
+    CANNOT_SET_UP, CANNOT_SUSPEND, CANNOT_WRITE, Error, Program, ThemeChoice, context, exit_status_for_signal,
 };
 use crate::keys::ControlFlow;
 use crate::theme::Theme;
@@ -87,10 +87,10 @@ fn handle(
             if key.code == KeyCode::Char('!') {
                 inject_test_fault();
             }
-            return apply_control_flow(program.key(key, repeated_after));
+            return apply_control_flow(program.key(key, repeated_after), screen);
         }
         InboxMessage::Input(InputEvent::Click { column, row }) => {
-            return apply_control_flow(program.click(Position::new(column, row)));
+            return apply_control_flow(program.click(Position::new(column, row)), screen);
         }
         InboxMessage::Input(InputEvent::Pasted(text)) => program.paste(&text),
 
@@ -111,7 +111,7 @@ fn handle(
 
         InboxMessage::Input(InputEvent::Resized) | InboxMessage::Signal(Signal::Resize) => screen.erase_on_next_frame(),
         InboxMessage::Signal(Signal::Suspend) if signals::has_job_control() => {
-            output::restore();
+            screen.restore();
             signals::suspend().map_err(context(CANNOT_SUSPEND))?;
         }
         InboxMessage::Signal(Signal::Resume) => screen.activate().map_err(context(CANNOT_SET_UP))?,
@@ -123,12 +123,12 @@ fn handle(
 }
 
 /// Carries out the program's request. Returns the exit status if it asked to quit.
-fn apply_control_flow(flow: ControlFlow) -> Result<Option<u8>, Error> {
+fn apply_control_flow(flow: ControlFlow, screen: &Screen) -> Result<Option<u8>, Error> {
     match flow {
         ControlFlow::Quit(status) => return Ok(Some(status)),
         ControlFlow::Suspend if signals::has_job_control() => {
             // Restore first: the shell takes over the terminal as soon as its child stops.
-            output::restore();
+            screen.restore();
             // This signals the whole process group, and comes back to this loop as `Signal::Suspend`.
             signals::request_suspend().map_err(context(CANNOT_SUSPEND))?;
         }

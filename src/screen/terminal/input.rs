@@ -12,16 +12,13 @@ use retryscope_platform::input::{InputEvent, read_events};
 use retryscope_platform::terminal::{is_closed, may_block_output};
 use retryscope_platform::{SIGHUP, Signal, signals};
 
-use super::output;
+use super::{output, writer};
 
 /// The time between two checks of whether the event loop has responded to a termination request.
 const CHECK_INTERVAL: Duration = Duration::from_millis(300);
 /// How long the event loop and the cleanup after it may take. It covers the shutdown of `retryscope lab`, which allows 2 s
 /// for its client, 5 s for requests in flight and 5 s for the final count.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(15);
-
-/// How long a forced restore of the terminal may take.
-const RESTORE_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The most messages handled before the next frame, so that a flood of them cannot hide the screen.
 const BATCH_MAX: usize = 1000;
@@ -81,23 +78,31 @@ impl Inbox {
 
 /// Asks the event loop to exit, and exits the process here if the loop is stuck.
 ///
-/// A loop that is merely slow, as on a busy machine, must get the time to save a quiz or a workshop. So only a terminal
-/// that has stopped reading cuts the wait short.
+/// A loop that is merely slow, as on a busy machine, must get the time to save a quiz or a workshop. If the terminal has
+/// stopped reading, the loop goes on [without it](super::writer). The wait then ends early, but only after that save.
 fn terminate(sender: &Sender<InboxMessage>, signal: i32) -> ! {
     _ = sender.send(InboxMessage::Signal(Signal::Terminate(signal)));
     let asked_at = Instant::now();
+    let mut has_abandoned_terminal = false;
     // The loop's caller normally exits the process during one of these pauses.
     while asked_at.elapsed() < SHUTDOWN_TIMEOUT {
         thread::sleep(CHECK_INTERVAL);
         // The event loop drops its receiver when it ends, and a sender can detect that only by sending. A second request
         // to exit changes nothing.
         let is_loop_running = sender.send(InboxMessage::Signal(Signal::Terminate(signal))).is_ok();
-        if is_loop_running && may_block_output() {
+        if !may_block_output() {
+            continue;
+        }
+        if is_loop_running {
+            writer::abandon_terminal();
+            has_abandoned_terminal = true;
+        } else if has_abandoned_terminal {
+            // The program has saved its work, and may be stuck in printing its last message.
             break;
         }
     }
 
-    output::restore_within(RESTORE_TIMEOUT);
+    output::force_restore();
     // Shells report a process that a signal has ended as 128 plus the signal's number.
     process::exit(128 + signal)
 }

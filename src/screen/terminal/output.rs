@@ -4,9 +4,8 @@
 //! also restore the terminal at any time, so its state is in statics.
 //!
 //! For example, a signal arrives while a frame is stuck, because nothing reads the terminal. The signal thread then
-//! makes a *forced exit* with [`restore_within`], which abandons the rest of that frame.
+//! [abandons the terminal](super::writer), which drops the rest of that frame, and [`force_restore`] gives it back.
 
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 use std::{io, thread};
@@ -21,6 +20,7 @@ use retryscope_platform::terminal as system;
 use retryscope_platform::terminal::write_all;
 
 use super::double_lines::{self, DoubledRow};
+use super::writer::{abandon_terminal, is_terminal_abandoned};
 
 /// Whether the terminal is in raw mode on the alternate screen.
 static ACTIVE: Mutex<bool> = Mutex::new(false);
@@ -28,8 +28,8 @@ static ACTIVE: Mutex<bool> = Mutex::new(false);
 /// A frame may have one line in double size, such as a headline. This is the upper of its two rows.
 static DOUBLED_ROW: Mutex<Option<u16>> = Mutex::new(None);
 
-/// Set during a forced exit, to stop writing the current frame.
-static ABORT_FRAME: AtomicBool = AtomicBool::new(false);
+/// How long [`force_restore`] waits for a terminal that is not being read.
+const RESTORE_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// Bytes per write. Smaller than the terminal's buffer, which leaves room for the restore sequence.
 const CHUNK_BYTES: usize = 1_024;
@@ -65,7 +65,8 @@ pub(super) fn activate() -> io::Result<()> {
 }
 
 pub(super) fn is_active() -> bool {
-    *ACTIVE.lock()
+    // A write that has been abandoned may hold the lock for ever.
+    !is_terminal_abandoned() && *ACTIVE.lock()
 }
 
 pub(super) fn doubled_row() -> Option<u16> {
@@ -81,13 +82,13 @@ pub(super) fn write_frame(text: &str, doubled_row: DoubledRow) -> io::Result<()>
     let mut bytes = Vec::new();
     queue!(bytes, BeginSynchronizedUpdate, Print(text), EndSynchronizedUpdate)?;
     for chunk in bytes.chunks(CHUNK_BYTES) {
-        if ABORT_FRAME.load(Ordering::SeqCst) {
+        if is_terminal_abandoned() {
             break;
         }
         write_all(chunk)?;
     }
 
-    if !ABORT_FRAME.load(Ordering::SeqCst) {
+    if !is_terminal_abandoned() {
         *DOUBLED_ROW.lock() = doubled_row.new;
     }
     Ok(())
@@ -119,19 +120,19 @@ pub(crate) fn restore() {
     let _ = write_all(&bytes);
 }
 
-/// Restores the terminal. Writes block if the terminal is not being read, and this then waits at most `limit`.
+/// Restores the terminal. Writes block if the terminal is not being read, and this then waits at most [`RESTORE_TIMEOUT`].
 ///
 /// Unread output is discarded first. That makes room, and drops any partial escape sequence that would corrupt later
 /// output.
-pub(crate) fn restore_within(limit: Duration) {
-    ABORT_FRAME.store(true, Ordering::SeqCst);
+pub(crate) fn force_restore() {
+    abandon_terminal();
     system::discard_output();
     let (done, wait) = mpsc::channel();
     let started = thread::Builder::new().spawn(move || {
         restore();
         let _ = done.send(());
     });
-    // On a busy machine, the thread may need longer than `limit` although nothing blocks it.
-    while started.is_ok() && wait.recv_timeout(limit) == Err(RecvTimeoutError::Timeout) && !system::may_block_output() {
-    }
+    // On a busy machine, the thread may need longer although nothing blocks it.
+    let is_unfinished = || wait.recv_timeout(RESTORE_TIMEOUT) == Err(RecvTimeoutError::Timeout);
+    while started.is_ok() && is_unfinished() && !system::may_block_output() {}
 }

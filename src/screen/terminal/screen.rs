@@ -14,6 +14,7 @@ use retryscope_platform::terminal as system;
 
 use super::double_lines::DoubledRow;
 use super::output;
+use super::writer::{Writer, is_terminal_abandoned};
 use crate::widgets::picture::Canvas;
 
 /// The largest area that is drawn, in cells. A terminal may claim 65535 × 65535, which would be 4 billion
@@ -24,8 +25,8 @@ const SIZE_MAX: Size = Size::new(500, 200);
 const SIZE_UNKNOWN: Size = Size::new(80, 24);
 
 /// The terminal while the TUI uses it. Dropping it restores the terminal.
-#[derive(Default)]
 pub(crate) struct Screen {
+    writer: Writer,
     /// The previous frame, or `None` if the terminal's contents are unknown.
     canvas: Option<Canvas>,
     /// Whether the next frame writes every cell, and not only the changed ones.
@@ -36,10 +37,11 @@ pub(crate) struct Screen {
 impl Screen {
     /// Sets up the terminal, and restores it if that fails.
     pub(crate) fn open() -> io::Result<Self> {
-        let mut screen = Self::default();
+        let writer = Writer::start()?;
+        let mut screen = Self { writer, canvas: None, overwrites_next_frame: false, captures_mouse: false };
         screen.activate()?;
         // Ask for the background colour and similar traits. The event loop gets the replies as input.
-        system::write_all(queries().as_bytes())?;
+        screen.writer.run(|| system::write_all(queries().as_bytes()))?;
         Ok(screen)
     }
 
@@ -47,13 +49,23 @@ impl Screen {
     pub(crate) fn activate(&mut self) -> io::Result<()> {
         self.erase_on_next_frame();
         self.captures_mouse = false;
-        output::activate()
+        self.writer.run(output::activate)
+    }
+
+    pub(crate) fn restore(&self) {
+        _ = self.writer.run(|| {
+            output::restore();
+            Ok(())
+        });
+        if is_terminal_abandoned() {
+            output::force_restore();
+        }
     }
 
     /// Turns mouse capture on or off. Does nothing while the terminal is restored.
     pub(crate) fn capture_mouse(&mut self, enabled: bool) -> io::Result<()> {
         if enabled != self.captures_mouse && output::is_active() {
-            system::capture_mouse(enabled)?;
+            self.writer.run(move || system::capture_mouse(enabled))?;
             self.captures_mouse = enabled;
         }
         Ok(())
@@ -100,13 +112,13 @@ impl Screen {
         };
         self.overwrites_next_frame = false;
 
-        if escapes.is_empty() { Ok(()) } else { output::write_frame(&escapes, doubled_row) }
+        if escapes.is_empty() { Ok(()) } else { self.writer.run(move || output::write_frame(&escapes, doubled_row)) }
     }
 }
 
 impl Drop for Screen {
     fn drop(&mut self) {
-        output::restore();
+        self.restore();
     }
 }
 

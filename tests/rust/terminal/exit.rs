@@ -41,15 +41,7 @@ fn a_signal_ends_it_even_while_the_loop_is_stuck() {
 #[test]
 fn a_signal_ends_it_even_while_a_write_is_blocked() {
     let session = Session::new().start();
-    session.pause_reading(true);
-    wait_for("a write to block", || {
-        let before = session.written();
-        for columns in [200, 150] {
-            session.resize(columns, 50);
-            thread::sleep(Duration::from_millis(30));
-        }
-        session.written() == before
-    });
+    session.fill_terminal();
     session.signal(Signal::TERM);
     assert_exits(session.program);
     assert_eq!(session.mode(), session.mode_before, "raw mode is off");

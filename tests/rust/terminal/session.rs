@@ -244,6 +244,25 @@ impl Session {
         self.pause_reading.store(is_paused, Ordering::SeqCst);
     }
 
+    /// Stops reading, and makes the program draw until a write blocks.
+    pub(crate) fn fill_terminal(&self) {
+        self.pause_reading(true);
+        wait_for("a write to block", || {
+            let before = self.written();
+            for columns in [200, 150] {
+                self.resize(columns, 50);
+                thread::sleep(Duration::from_millis(30));
+            }
+            self.written() == before
+        });
+    }
+
+    /// Suspends the terminal's output, as flow control does. Discarding that output then makes no room for more.
+    pub(crate) fn stop_output(&self) {
+        let terminal = fs::File::open(format!("/proc/{}/fd/1", self.program)).expect("its terminal");
+        rustix::termios::tcflow(&terminal, rustix::termios::Action::OOff).expect("a terminal");
+    }
+
     pub(crate) fn resize(&self, columns: u16, rows: u16) {
         // The emulator panics at tiny sizes and uses too much memory at huge ones.
         let width = columns.clamp(80, 500).try_into().expect("a column");
