@@ -13,6 +13,10 @@
 //! each time is a *round* with its own number. A device has one vote per round, which it can change until the round
 //! closes. Its votes can arrive out of order, so each has a *sequence number*, which is higher for a later tap.
 //!
+//! A phone resends its vote until it arrives, which can take longer than a restart. So a vote counts only in the *epoch*
+//! in which it was cast. An epoch begins with each workshop, and whenever the host clears votes. A resumed workshop keeps
+//! its epoch.
+//!
 //! Storage is bounded, new voters are rate-limited per IP address, and forwarding headers are ignored.
 
 pub(crate) mod address;

@@ -8,19 +8,24 @@
  * @typedef {{right: number, answered: number, of: number}} Score
  * @typedef {{question: ?number, wording?: string, premise?: string[], ask?: string, options?: string[], second?: boolean,
  *   mine?: ?number, sequence?: number, quiz?: ?Position, result?: Result, slide?: Slide, lesson?: "preparing" | "ready",
- *   room?: Directions, page?: ?string, scores?: ?{before: Score, after: Score}}} State
+ *   epoch?: string, room?: Directions, page?: ?string, scores?: ?{before: Score, after: Score}}} State
  */
 
 let rendered = "";
 /** Whether the latest vote came too late for the answer on screen. It lasts while that answer is drawn again. */
 let wasVoteLate = false;
+/** @type {string | undefined} The epoch of the page on screen. It changes with the workshop, and when the host clears votes. */
+let epoch;
 
 /** @param {State} state */
 function render(state) {
   lastSequence = Math.max(lastSequence, state.sequence ?? 0);
   if (pendingVote && (pendingVote.question !== state.question || pendingVote.wording !== state.wording)) setPending(null);
   if (uncountedTap && uncountedTap.sequence < (state.sequence ?? 0)) dropOvertakenTap();
-  if (!state.result) wasVoteLate = false;
+  // A vote from another epoch was not late: it could never have counted in this one.
+  if (state.epoch !== epoch) isVoteLost = false;
+  if (state.epoch !== epoch || !state.result) wasVoteLate = false;
+  epoch = state.epoch;
   // The buttons of a question stay, even if its picture changes under a finger.
   const content = JSON.stringify(state.question === null ? state : [state.question, state.wording, state.premise, state.ask, state.options, state.quiz]);
   if (content !== rendered) {
@@ -114,7 +119,7 @@ function renderOffer({ lesson, question, room }) {
 /** @type {(question: number, state: State) => void} */
 function renderQuestion(question, { wording, ask = "", options = [], second, quiz }) {
   // After a restart, a question of the lesson may have another number, or corrected words. Its `wording` stays the same.
-  // In another workshop it differs. The questions of a quiz differ only in their numbers.
+  // In another epoch it differs. The questions of a quiz differ only in their numbers.
   const words = JSON.stringify([wording, second, quiz && question]);
   if (uncountedTap?.words !== words) setUncountedTap(null);
   byId("missed").hidden = !isVoteLost || Boolean(uncountedTap);

@@ -58,9 +58,9 @@ struct Snapshot {
     host: Checkpoint,
     #[serde(default)]
     ending: Ending,
-    /// The [ID](super::ballot::Ballot::workshop_id) that a vote must name.
-    #[serde(default)]
-    id: String,
+    /// The [epoch](super::ballot::Ballot::epoch) that a vote must name.
+    #[serde(default, rename = "id")]
+    epoch: String,
     cookie_key: Signer,
     votes: Votes,
     /// A vote can be delayed for longer than a restart takes.
@@ -268,7 +268,7 @@ impl Saver {
         let mut snapshot = Snapshot {
             host: workshop.checkpoint.clone(),
             ending: workshop.ending,
-            id: state.ballot.workshop_id.clone(),
+            epoch: state.ballot.epoch.clone(),
             cookie_key: state.signer,
             votes,
             sequences: state.ballot.all_sequences(),

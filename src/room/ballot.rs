@@ -10,7 +10,7 @@ use retryscope_screen::lesson::state::wording_hash;
 use retryscope_screen::lesson::voting::Question;
 use serde::Deserialize;
 
-use super::gate::{DeviceId, Rate, TokenBucket};
+use super::gate::{DeviceId, Rate, TokenBucket, random_u64};
 use super::server::{RATE_LIMITED, Rejection};
 
 /// The most devices that may vote.
@@ -43,9 +43,9 @@ pub(super) type FirstWordings = BTreeMap<u32, String>;
 pub(super) struct Ballot {
     pub(super) open_question: Option<Question>,
     pub(super) first_wordings: FirstWordings,
-    /// Tells this workshop from the others whose phones have the same cookies. It is empty outside a workshop, and in one
-    /// that was saved by version 0.2.1 or earlier.
-    pub(super) workshop_id: String,
+    /// The random ID of the current [epoch](super). It is empty until a workshop starts or votes are cleared, and in a
+    /// workshop that was saved by version 0.2.1 or earlier.
+    pub(super) epoch: String,
     /// The votes of each round, by its number.
     rounds: BTreeMap<u32, Round>,
     voters: HashMap<DeviceId, Voter>,
@@ -103,11 +103,11 @@ impl Round {
 
 impl Ballot {
     /// A hash of the question's words and options, by which a vote names its question. A reworded question keeps its
-    /// first hash, so that a phone can still deliver a vote from before the restart. The workshop's ID follows, so that
-    /// such a vote never counts for the same question in another workshop.
+    /// first hash, so that a phone can still deliver a vote from before the restart. The epoch follows, so that such
+    /// a vote never counts for the same question in another epoch.
     pub(super) fn wording_of(&self, question: &Question) -> String {
         let first_wording = self.first_wordings.get(&question.number).cloned();
-        first_wording.unwrap_or_else(|| wording_hash(&question.ask, &question.options)) + &self.workshop_id
+        first_wording.unwrap_or_else(|| wording_hash(&question.ask, &question.options)) + &self.epoch
     }
 
     /// Records a vote, replacing the device's earlier one. A vote that a later one has overtaken is refused.
@@ -197,8 +197,14 @@ impl Ballot {
         }
     }
 
+    /// Voids every vote that a phone is still sending.
+    pub(super) fn start_epoch(&mut self) {
+        self.epoch = format!("{:016x}", random_u64());
+    }
+
     pub(super) fn forget_votes(&mut self) {
         self.rounds.clear();
+        self.start_epoch();
     }
 
     pub(super) fn forget_devices(&mut self) {
@@ -209,6 +215,7 @@ impl Ballot {
 
     pub(super) fn forget_rounds(&mut self, rounds: &Range<u32>) {
         self.rounds.retain(|number, _| !rounds.contains(number));
+        self.start_epoch();
     }
 
     /// Counts a device that has opened the page, unless the room or its address is full.

@@ -110,6 +110,10 @@ fn question_response(room: &mut RoomState, device: Option<DeviceId>, ip: IpAddr)
         Some(question) => open_question_json(room, question, device),
         None => between_questions_json(room, device),
     };
+    if !room.ballot.epoch.is_empty() {
+        // A phone needs it to tell a vote that was voided from one that came too late.
+        body["epoch"] = json!(room.ballot.epoch);
+    }
     if let Some(workshop) = &room.workshop {
         body["room"] = activity_json(room);
         // When this id changes, a phone fetches `/page` again.

@@ -7,11 +7,11 @@ import { pictures, diagrams } from './still.mjs';
 import { room } from './room.mjs';
 import { seats } from './seats.mjs';
 import { handout } from './handout.mjs';
-import { correction, nextWorkshop, restart, workshop } from './workshop.mjs';
+import { correction, freshStart, nextWorkshop, restart, workshop } from './workshop.mjs';
 import { slowNetwork } from './network.mjs';
 import { firefoxTour, webkitTour } from './tour.mjs';
 
-const CHECKS = [runPages, matrixPage, lessonPage, pictures, diagrams, room, seats, handout, workshop, restart, nextWorkshop, correction, slowNetwork, firefoxTour, webkitTour];
+const CHECKS = [runPages, matrixPage, lessonPage, pictures, diagrams, room, seats, handout, workshop, restart, freshStart, nextWorkshop, correction, slowNetwork, firefoxTour, webkitTour];
 const names = process.argv.slice(2);
 
 await launch();

@@ -244,6 +244,88 @@ export async function restart() {
   }
 }
 
+/** @type {(name: string, page: Page) => Promise<void>} The phone has just come back, and a question is open. */
+async function checkTapIsVoid(name, page) {
+  await page.waitForFunction(() => uncountedTap === null);
+  same(`${name} does not count`, await page.evaluate(async () => (await (await fetch('/question')).json()).mine), null);
+  check(`${name} is not called late`, !/late|in time/.test(await page.innerText('main')), await page.innerText('main'));
+}
+
+/** @type {(host: Room['host'], key: string) => Promise<void>} */
+async function pressAndConfirm(host, key) {
+  for (let presses = 0; presses < 2; presses += 1) {
+    await pauseBeforeKey();
+    host.press(key);
+  }
+}
+
+/** A phone is offline while the host clears the votes, or starts afresh. Later it sleeps in its seat through a fresh start. */
+export async function freshStart() {
+  const lesson = `--lesson "${oneQuestion('How many?')}"`;
+  let host = await present(lesson);
+  const { port } = new URL(host.address);
+  const page = await phone(host.address, { losesHost: true, missesVote: true });
+  const other = await voter(host.address);
+  const until = async (holds) => {
+    const deadline = AbortSignal.timeout(TIMEOUT_MS);
+    while (!holds(await other.ask())) await sleep(100, null, { signal: deadline });
+  };
+  const tapOffline = async () => {
+    await page.waitForSelector('#options button');
+    await page.context().setOffline(true);
+    await page.locator('#options button').nth(1).tap();
+    await page.waitForSelector('#slow');
+  };
+  const startAfresh = async () => {
+    await host.end();
+    host = await present(lesson, port);
+    await pressAndConfirm(host, 'r');
+  };
+  try {
+    host.press(menu('quiz before'));
+    await tapOffline();
+    const { epoch } = await other.ask();
+    await pressAndConfirm(host, HOME);
+    await until((state) => state.epoch !== epoch);
+    await page.context().setOffline(false);
+    await checkTapIsVoid('a tap from before Home Home', page);
+
+    await tapOffline();
+    await startAfresh();
+    host.press(menu('quiz before'));
+    await until((state) => state.epoch !== epoch && state.room.activity === 'vote');
+    await pauseBeforeKey();
+    await page.context().setOffline(false);
+    await checkTapIsVoid('a tap from before a fresh start', page);
+
+    await tapOffline();
+    await startAfresh();
+    host.press(RIGHT);
+    await turnToQuestion(host);
+    await pauseBeforeKey();
+    host.press(NEXT_PAGE);
+    await until((state) => state.result);
+    await page.context().setOffline(false);
+    await page.waitForSelector('#options .right');
+    same('nor is it late for an answer of the fresh workshop', await page.textContent('#status'), 'You did not vote.');
+
+    host.press(menu('levels'));
+    await settled(page);
+    await tap(page, 'deliver');
+    await page.context().setOffline(true);
+    await startAfresh();
+    await until((state) => !state.room.hasSeats);
+    host.press(menu('levels'));
+    await until((state) => state.room.hasSeats);
+    await page.context().setOffline(false);
+    await says(page, 'prompt', 'Request 1 is on its way to the service.');
+    check('a phone that has slept takes a seat by itself', !(await page.isVisible('#notice')));
+  } finally {
+    await page.context().close();
+    await host.end();
+  }
+}
+
 /** The workshop after one that has ended knows its phones, but takes no tap that was meant for the earlier one. */
 export async function nextWorkshop() {
   const lesson = `--lesson "${oneQuestion('How many?')}"`;
@@ -273,8 +355,7 @@ export async function nextWorkshop() {
     host.press(menu('quiz after'));
     await untilAsked(1);
     await page.context().setOffline(false);
-    await page.waitForSelector('#missed');
-    same('the tap for the earlier workshop does not count', await countedVote(), null);
+    await checkTapIsVoid('the tap for the earlier workshop', page);
     await vote(page, 1);
     same('a new tap on the same question does', await countedVote(), 1);
     same('the phone has kept its cookie', (await page.context().cookies())[0].value, cookie.value);

@@ -30,7 +30,6 @@ use super::first_format;
 use super::lesson::{LessonMatch, LessonOutline, SavedLesson, matches_by_order};
 use crate::room::Room;
 use crate::room::ballot::{FirstWordings, Votes};
-use crate::room::gate::random_u64;
 
 const ENDED_NOTICE: &str =
     "The room has started afresh, because the last workshop ended with its second quiz, and was set aside.";
@@ -78,7 +77,7 @@ pub(super) fn resume_best(
     let open_lesson = app.lesson_state().clone();
     let FolderContents { mut candidates, other_lessons } =
         read_folder(folder, &open_lesson, lesson, &mut notice.sentences);
-    // A workshop that resumes below brings its own ID and key.
+    // A workshop that resumes below brings its own epoch and key.
     prepare_fresh_room(room, folder, other_lessons);
 
     // The best match comes first. In a tie, the newer file format wins.
@@ -123,7 +122,7 @@ pub(super) fn resume_best(
     files
 }
 
-/// Gives the room a new ID, but the cookie key of the port's latest workshop, which may have ended.
+/// Gives the room a new epoch, but the cookie key of the port's latest workshop, which may have ended.
 ///
 /// A phone's votes are saved under its ID, which the phone keeps in a signed cookie. With a new key, every phone would
 /// get a new ID, and would be a stranger if the host resumed that workshop later.
@@ -132,7 +131,7 @@ fn prepare_fresh_room(room: &Room, folder: &Folder, other_lessons: Vec<SavedWork
     let latest = set_aside.chain(other_lessons).max_by_key(|saved| saved.saved_at);
 
     let mut state = room.state.lock();
-    state.ballot.workshop_id = format!("{:016x}", random_u64());
+    state.ballot.start_epoch();
     if let Some(latest) = latest {
         state.signer = latest.state.cookie_key;
     }
@@ -250,7 +249,7 @@ fn restore(candidate: &Candidate<'_>, room: &Room, app: &mut App) -> Result<(), 
     }
 
     room.state.lock().signer = snapshot.cookie_key;
-    room.state.lock().ballot.workshop_id.clone_from(&snapshot.id);
+    room.state.lock().ballot.epoch.clone_from(&snapshot.epoch);
     room.state.lock().ballot.first_wordings = first_wordings(candidate);
     room.update_workshop(|workshop| {
         // The file of an earlier version has no ending, although its second quiz may be at its end.

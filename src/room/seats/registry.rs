@@ -5,7 +5,7 @@
 //! For each turn, the server calls [`Registry::admit`] and gets a [`TurnTicket`]. A worker thread, which owns the
 //! seat's instance, plays the turn, and then calls [`Registry::finish_turn`]. A seat has only one turn at a time.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::net::IpAddr;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -47,6 +47,9 @@ pub(super) struct Registry {
     seats: HashMap<DeviceId, SeatEntry>,
     /// The players of a resumed workshop who have not come back yet.
     expected_players: BTreeMap<DeviceId, Standing>,
+    /// The devices whose seat was given away, until they take another. A seat must be idle for [`IDLE_AFTER`] first, so
+    /// this grows by at most [`SEATS_MAX`] in that time.
+    displaced_devices: HashSet<DeviceId>,
     new_seat_limiter: AddressLimiter,
     /// The number of seats that have ever been opened.
     opened_count: usize,
@@ -95,9 +98,9 @@ impl Registry {
         purpose: Purpose,
         now: Instant,
     ) -> Result<TurnTicket, Rejection> {
-        // Normally, only a page that has just been loaded may open a seat. But pages do not reload when the host
-        // restarts the program, so any turn of an expected player opens one too.
-        let may_open = purpose == Purpose::Open || self.expected_players.contains_key(&device);
+        // Pages do not reload when the host restarts the program or starts afresh, so any turn may open a seat. But a
+        // device whose seat was given away must reload, or an abandoned page would take a seat back by itself.
+        let may_open = purpose == Purpose::Open || !self.displaced_devices.contains(&device);
         if may_open && !self.seats.contains_key(&device) {
             self.open_seat(device, ip.to_canonical(), now)?;
         }
@@ -140,7 +143,9 @@ impl Registry {
 
         if let Some(idle) = replaced {
             self.seats.remove(&idle);
+            self.displaced_devices.insert(idle);
         }
+        self.displaced_devices.remove(&device);
         self.opened_count += 1;
         let entry = SeatEntry {
             id: self.opened_count,
@@ -336,5 +341,19 @@ mod tests {
         // The room has 161 of its 200 seats, so again 39 are free and one is idle.
         assert_eq!(room.fill(LOOPBACK), (40, ROOM_FULL));
         assert_eq!(room.turn(0, OTHER, Purpose::Watch, Duration::ZERO).err(), Some(SEAT_CLOSED));
+        assert_eq!(room.turn(0, OTHER, Purpose::Play, Duration::ZERO).err(), Some(SEAT_CLOSED));
+    }
+
+    #[test]
+    fn a_page_from_before_a_restart_takes_a_seat_with_any_turn_or_waits_for_one() {
+        let mut room = Room::new();
+        assert!(room.turn(1_000, HALL, Purpose::Watch, Duration::ZERO).is_ok());
+        assert!(room.turn(1_001, HALL, Purpose::Play, Duration::ZERO).is_ok());
+
+        while room.fill(LOOPBACK).1 != ROOM_FULL {
+            room.now += Duration::from_secs(60);
+        }
+
+        assert_eq!(room.turn(1_002, HALL, Purpose::Watch, Duration::ZERO).err(), Some(ROOM_FULL));
     }
 }

@@ -1,5 +1,6 @@
 //! The real program is ended in the middle of a workshop, and started again with the same command.
 
+mod clearing;
 mod edits;
 mod ending;
 mod sequences;

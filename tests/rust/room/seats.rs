@@ -138,7 +138,6 @@ fn an_invalid_turn_is_refused_with_its_reason_and_changes_nothing() {
     let turn = browser.turn("Enter").to_string();
     assert_eq!(browser.phone.ask("POST", "/seat", "Content-Type: text/plain\r\n", &turn).status, 400, "a form");
     assert_eq!(Phone::new(room.address()).ask("POST", "/seat", JSON, &turn).status, 403, "no cookie");
-    assert_eq!(Phone::joined(room.address()).ask("POST", "/seat", JSON, &turn).status, 410, "no seat");
     assert_eq!(browser.phone.ask("GET", "/lesson.html", "", "").status, 404);
     browser.reload();
     assert_eq!((&browser.reply["count"], room.standings().len()), (&json!(0), 1));
