@@ -121,6 +121,21 @@ async function tapLists(page) {
   await checkLayout('the advice', page);
 }
 
+async function readRecipe(page) {
+  // Advice insists on one answer, the service's retention.
+  for (const button of ['levels', 'advice', 'get advice', 'other answer', 'get advice']) await tap(page, button);
+  await page.waitForSelector('#copy');
+  while (!(await stageText(page)).includes('def ')) await tap(page, 'next page');
+
+  let text = await stageText(page);
+  while ((await stageText(page)).includes('continues the recipe')) {
+    await tap(page, 'next page');
+    text += await stageText(page);
+  }
+  const isWhole = ['op.outcome or ask_person(op)', 'a person if no response', 'retryscope starter'].every((part) => text.replaceAll(' ', '').includes(part.replaceAll(' ', '')));
+  check(`the whole recipe can be read at ${page.viewportSize().width} px`, isWhole && !text.includes('hidden'), text);
+}
+
 async function useKeys(page) {
   await checkLayout('a laptop', page);
   await audit('a game on a laptop', page);
@@ -213,6 +228,7 @@ export async function seats() {
   try {
     for (const size of [SMALL, SIDEWAYS]) await withSeat(address, size, winEveryLevel);
     for (const size of [UPRIGHT, SIDEWAYS]) await withSeat(address, size, tapLists);
+    for (const size of [{ width: 320, height: 454 }, { width: 568, height: 320 }]) await withSeat(address, size, readRecipe);
     await withSeat(address, DESKTOP, useKeys);
     await withSeat(address, { ...SMALL, theme: 'light', losesHost: true }, moveSlowly);
     for (const mishap of [loseResponse, loadSlowly, moveWithoutHost]) await withSeat(address, { ...UPRIGHT, losesHost: true }, mishap);

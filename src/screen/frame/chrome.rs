@@ -119,10 +119,7 @@ pub(crate) fn draw_headline(
     text: &str,
     rows_needed: usize,
 ) -> Rect {
-    // User text can be of any length, so cut it to the allowed rows before laying it out.
-    let text = wrap_to_rows(appearance, text, headline_columns(area), HEADLINE_ROWS_MAX).join(" ");
-    let lines = headline::lines(appearance, &text, width_inside_margins(area));
-
+    let lines = headline_lines(area, appearance, text);
     let spare_rows = usize::from(area.height).saturating_sub(lines.len() + rows_needed);
     let (margin_above, margin_below) = match spare_rows {
         0 => (0, 0),
@@ -131,6 +128,13 @@ pub(crate) fn draw_headline(
     };
     let below_headline = write_paragraph(frame, skip_rows(area, margin_above), &lines);
     skip_rows(below_headline, margin_below)
+}
+
+/// The rows of a headline, without its margins.
+pub(crate) fn headline_lines(area: Rect, appearance: Appearance, text: &str) -> Vec<Line<'static>> {
+    // User text can be of any length, so cut it to the allowed rows before laying it out.
+    let text = wrap_to_rows(appearance, text, headline_columns(area), HEADLINE_ROWS_MAX).join(" ");
+    headline::lines(appearance, &text, width_inside_margins(area))
 }
 
 /// The columns that one line of a headline's text can take in an area.

@@ -63,13 +63,25 @@ impl<'a> Listing<'a> {
     }
 
     pub(crate) fn draw(&self, frame: &mut Frame<'_>, area: Rect) {
-        if self.rows_without_box_or_blanks() > area.height
-            && let Some(verb_row) = self.verb_row()
-        {
-            let shortened = Self { explanations: vec![vec![verb_row]], ..*self };
-            return shortened.draw_code_and_steps(frame, area);
+        self.shortened_for(area).as_ref().unwrap_or(self).draw_code_and_steps(frame, area);
+    }
+
+    /// Whether [`Self::draw`] has a row for every statement. The listing must have steps.
+    pub(crate) fn shows_every_statement(&self, area: Rect) -> bool {
+        self.shortened_for(area).as_ref().unwrap_or(self).unboxed_lines(without_left_margin(area)).is_some()
+    }
+
+    /// The rows of each step, with its number.
+    pub(crate) fn explanations(&self) -> &[Vec<Line<'static>>] {
+        &self.explanations
+    }
+
+    /// This listing with only the verbs of its steps, if the area is too short for their sentences.
+    fn shortened_for(&self, area: Rect) -> Option<Self> {
+        if self.rows_without_box_or_blanks() <= area.height {
+            return None;
         }
-        self.draw_code_and_steps(frame, area);
+        Some(Self { explanations: vec![vec![self.verb_row()?]], ..*self })
     }
 
     /// The rows of the title, the code without its blank lines, and the steps.
@@ -159,7 +171,7 @@ impl<'a> Listing<'a> {
     }
 
     /// The styled code, with each step's number before its line. A line that is wider than `columns` loses its comment.
-    fn code_lines(&self, columns: u16) -> Vec<Line<'static>> {
+    pub(crate) fn code_lines(&self, columns: u16) -> Vec<Line<'static>> {
         let lines = self.code.lines.iter().zip(1..).map(|(line, line_number)| {
             let start = if self.steps.is_empty() {
                 code::line_markers(self.appearance, self.code, line)

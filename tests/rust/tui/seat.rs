@@ -1,6 +1,7 @@
 //! A seat without its server, and the host's list of challenges.
 
 mod applied_fix;
+mod recipe;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -87,10 +87,14 @@ fn act_on_services(state: &mut AdviceState, action: Action) -> bool {
     true
 }
 
-/// Shows the rest of the details if they do not fit, and otherwise the next question or page.
+/// Shows the rest of the details or the recipe if they do not fit, and otherwise the next question or page.
 fn advance(state: &mut AdviceState, window_size: Option<Size>) {
-    match window_size.and_then(|window_size| view::first_sentence_of_next_screenful(state, window_size)) {
-        Some(sentence_index) => state.show_details_from(sentence_index),
-        None => state.advance(),
+    let Some(window_size) = window_size else { return state.advance() };
+    if let Some(sentence_index) = view::first_sentence_of_next_screenful(state, window_size) {
+        state.show_details_from(sentence_index);
+    } else if view::has_more_of_recipe(state, window_size) {
+        state.show_next_screenful_of_recipe();
+    } else {
+        state.advance();
     }
 }

@@ -69,6 +69,8 @@ pub struct AdviceState {
     /// The Details page may need several screenfuls. Each time the user advances, the index of the new top sentence is
     /// pushed here. So the stack is `[]` on the first screenful, and for example `[5, 9]` on the third.
     details_scroll_stack: Vec<usize>,
+    /// The index of the visible screenful of the recipe, which needs several in a short window.
+    recipe_screenful: usize,
 
     // ── The answers ──
     /// The client and the service that the answers describe. Each changed answer changes this run.
@@ -139,6 +141,7 @@ impl AdviceState {
             is_choosing_service: false,
             run_expected_on_return: without_fault_or_expectations(run),
             details_scroll_stack: Vec::new(),
+            recipe_screenful: 0,
 
             // A file's `expect` states how the original run ends, which an answer may change.
             run_from_answers: run.edited(|scenario| scenario.expect = None),

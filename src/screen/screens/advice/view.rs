@@ -7,8 +7,9 @@ mod verdict;
 
 pub(super) use details::first_sentence_of_next_screenful;
 use ratatui::Frame;
-use ratatui::layout::Rect;
+use ratatui::layout::{Rect, Size};
 use ratatui::text::Line;
+pub(super) use recipe::has_more_of_recipe;
 use retryscope_core::advise::ticket::{Ticket, TicketLine};
 use retryscope_core::model::number::counted;
 
@@ -23,9 +24,10 @@ use crate::widgets::lines::{self, LineBuilder, skip_rows, width_inside_margins, 
 
 /// Sentences that are longer than this are hard to read, however wide the terminal is.
 const COLUMNS_MAX: u16 = 120;
+/// The title bar and the footer.
+const FRAME_ROWS: u16 = 2;
 
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &AdviceState, input: &ViewInput<'_>) {
-    let appearance = input.appearance;
     let title = match state.page() {
         Page::Questions if state.is_choosing_service() => "Advice  services".to_owned(),
         Page::Questions => format!("Advice  question {} of {}", state.cursor + 1, state.questions.len()),
@@ -43,8 +45,13 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, state: &AdviceState, input
         Page::Questions => questions::draw(frame, body, input, state),
         Page::Advice => draw_when_ready(frame, body, input, state, verdict::draw),
         Page::Details => draw_when_ready(frame, body, input, state, details::draw),
-        Page::Recipe => recipe::draw(frame, body, appearance, state),
+        Page::Recipe => recipe::draw(frame, body, input, state),
     }
+}
+
+/// An area of the size that a page gets in this window.
+fn page_area(window: Size) -> Rect {
+    Rect::new(0, 0, window.width.min(COLUMNS_MAX), window.height.saturating_sub(FRAME_ROWS))
 }
 
 /// Draws a page that needs the complete advice, or the progress of its search.

@@ -41,7 +41,10 @@ impl AdviceState {
                 self.page = Page::Details;
                 self.details_scroll_stack.clear();
             }
-            Page::Details => self.page = Page::Recipe,
+            Page::Details => {
+                self.page = Page::Recipe;
+                self.recipe_screenful = 0;
+            }
             Page::Recipe => {
                 self.page = Page::Questions;
                 self.cursor = 0;
@@ -80,7 +83,15 @@ impl AdviceState {
         self.details_scroll_stack.push(sentence_index);
     }
 
-    /// Returns to the previous screenful of the details, or else to the previous page. The page before the preview of
+    pub(crate) const fn recipe_screenful(&self) -> usize {
+        self.recipe_screenful
+    }
+
+    pub(crate) const fn show_next_screenful_of_recipe(&mut self) {
+        self.recipe_screenful += 1;
+    }
+
+    /// Returns to the previous screenful of the page, or else to the previous page. The page before the preview of
     /// a fix is the user's own advice.
     pub(crate) fn go_back(&mut self) {
         if self.page == Page::Advice && self.answers_include_fix() {
@@ -89,6 +100,10 @@ impl AdviceState {
         }
         if self.page == Page::Details && !self.details_scroll_stack.is_empty() {
             self.details_scroll_stack.pop();
+            return;
+        }
+        if self.page == Page::Recipe && self.recipe_screenful > 0 {
+            self.recipe_screenful -= 1;
             return;
         }
         self.page = match self.page {

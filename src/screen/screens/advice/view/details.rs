@@ -18,15 +18,12 @@ use ratatui::layout::{Rect, Size};
 use ratatui::text::Line;
 use retryscope_core::advise::ticket::{Ticket, TicketLine, TicketVerdict};
 
-use super::{COLUMNS_MAX, client_lines, draw_prompt, wrap_sentence};
+use super::{client_lines, draw_prompt, page_area, wrap_sentence};
 use crate::frame::annotations::AnnouncementTopic;
 use crate::frame::input::ViewInput;
 use crate::screens::advice::state::{AdviceState, Page};
 use crate::theme::Appearance;
 use crate::widgets::lines::{width_inside_margins, write_paragraph};
-
-/// The title bar and the footer.
-const FRAME_ROWS: u16 = 2;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, state: &AdviceState, ticket: &Ticket) {
     let sentences = sentences(state, ticket);
@@ -53,8 +50,7 @@ pub(in crate::screens::advice) fn first_sentence_of_next_screenful(state: &Advic
         return None;
     }
     let sentences = sentences(state, state.ticket()?);
-    let body = Rect::new(0, 0, screen.width.min(COLUMNS_MAX), screen.height.saturating_sub(FRAME_ROWS));
-    let end = visible_sentences(state, &sentences, body).end;
+    let end = visible_sentences(state, &sentences, page_area(screen)).end;
     (end < sentences.len()).then_some(end)
 }
 
