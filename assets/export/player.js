@@ -120,9 +120,16 @@ function showProgress(shown) {
     link.classList.toggle("read", n <= index);
     return link;
   }));
-  const questions = part.filter((section) => section.classList.contains("question"));
-  for (const score of all(shown, ".score")) setText(score, answers.score(questions));
+  for (const score of all(shown, ".score")) setText(score, scoreOf(part));
   setEnabled({ canGoBack: current !== sections[0], canGoForward: isUnfinished || index < part.length - 1 });
+}
+
+/** @type {(part: HTMLElement[]) => string} It is empty for a reader who has chosen no option. */
+function scoreOf(part) {
+  const questions = part.filter((section) => section.classList.contains("question"));
+  // The advanced chapters lead back to the main lesson's summary, so a choice in one of them gets a remark there too.
+  const hasChoice = answers.hasChoice(isAdvanced(current) ? questions : all(document, "section.question"));
+  return hasChoice && questions.length > 0 ? answers.score(questions) : "";
 }
 
 /** Adds an estimate for the main lesson to its first page: the time to read its words, and to watch its runs. */

@@ -82,17 +82,30 @@ class Answers {
   }
 
   /**
-   * The score for some questions, if most of them were answered in time. Otherwise it is empty, unless a choice came too late.
+   * Whether the reader has chosen an option of any of these questions.
+   * @type {(questions: HTMLElement[]) => boolean}
+   */
+  hasChoice(questions) {
+    return questions.some((question) => this.#replyTo(question).picked !== undefined);
+  }
+
+  /**
+   * The score for some questions, if most of them were answered in time. Otherwise it is the reason for having no score.
    * @type {(questions: HTMLElement[]) => string}
    */
   score(questions) {
-    const answered = questions.filter((question) => this.#replyTo(question).isClosed && !this.#replyTo(question).isSkipped);
-    if (2 * answered.length <= questions.length) {
-      const hasLateChoice = questions.some((question) => this.#replyTo(question).isSkipped && this.#replyTo(question).picked !== undefined);
-      return hasLateChoice ? "No score: an answer does not count once it has been seen." : "";
+    /** @type {(some: HTMLElement[]) => boolean} */
+    const areMost = (some) => 2 * some.length > questions.length;
+    const chosen = questions.filter((question) => this.hasChoice([question]));
+    const inTime = chosen.filter((question) => !this.#replyTo(question).isSkipped);
+    const answered = inTime.filter((question) => this.#replyTo(question).isClosed);
+    if (areMost(answered)) {
+      const right = answered.filter((question) => question.nextElementSibling?.querySelector(".right.picked"));
+      return `You predicted ${right.length} of ${answered.length} correctly.`;
     }
-    const right = answered.filter((question) => question.nextElementSibling?.querySelector(".right.picked"));
-    return `You predicted ${right.length} of ${answered.length} correctly.`;
+    if (areMost(inTime)) return "No score: a choice counts once you open its answer.";
+    if (inTime.length < chosen.length) return "No score: an answer does not count once it has been seen.";
+    return "No score: it needs answers to more than half of the questions.";
   }
 
   /** @type {(question: HTMLElement) => Reply} */

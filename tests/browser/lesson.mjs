@@ -2,9 +2,13 @@
 import { appendix } from './appendix.mjs';
 import { BYTES_MAX, DESKTOP, PHONE, SIZES, SMALL_PHONE, audit, check, isPlaying, make, open, openWithFakeClock, same, shownId, stageText, swipe, textWithoutScript, walk } from './browser.mjs';
 import { clicker } from './clicker.mjs';
+import { lessonByKeyboard } from './keyboard.mjs';
 import { stepping } from './stepping.mjs';
 import { summaryRuns } from './summary.mjs';
 import { CODE, LINK, NOT_A_WEB_LINK, TITLE, oneQuestion, ownLesson } from './talk.mjs';
+
+/** Windows that are too short for the whole summary, or nearly so. */
+const SHORT_SIZES = [SMALL_PHONE, { width: 375, height: 553, theme: 'light' }, { width: 844, height: 390, theme: 'dark' }, { width: 1280, height: 600, theme: 'light' }];
 
 export async function lessonPage() {
   const { address, bytes } = make('lesson.html', 'export', '--lesson', '--format', 'html');
@@ -16,7 +20,9 @@ export async function lessonPage() {
   await reloads(address, pages);
   await skimThenAnswer(address, pages);
   await optionsWhileAnswerPlays(address, pages);
-  for (const size of SIZES.filter(({ height }) => height >= 640)) await endingInView(address, pages, size);
+  await reasonsForNoScore(address, pages);
+  for (const size of [...SHORT_SIZES, ...SIZES.filter(({ height }) => height >= 640)]) await endingInView(address, pages, size);
+  await lessonByKeyboard(address, [DESKTOP, ...SHORT_SIZES]);
   await withoutStorage(address, pages);
   await otherLesson();
   await backToQuestion(address, pages);
@@ -35,6 +41,8 @@ export async function lessonPage() {
   const own = make('own.html', 'export', '--lesson', ownLesson(), '--format', 'html');
   for (const size of [DESKTOP, PHONE]) await ownPages(own.address, size);
 }
+
+const TOO_FEW = 'No score: it needs answers to more than half of the questions.';
 
 const forward = (page) => page.keyboard.press('ArrowRight');
 
@@ -108,7 +116,7 @@ async function answerOne(address, pages) {
   await page.keyboard.press('2');
   same('a revealed answer is final', await page.textContent('.shown [aria-pressed=true] b'), '1');
   await page.keyboard.press('End');
-  same('one answer gives no score', await page.textContent('.shown .score'), '');
+  same('one answer gives no score', await page.textContent('.shown .score'), TOO_FEW);
   await page.close();
 }
 
@@ -195,6 +203,34 @@ async function skimThenAnswer(address, pages) {
 }
 
 /** @type {(address: string, pages: Outline[]) => Promise<void>} */
+async function reasonsForNoScore(address, pages) {
+  const UNOPENED = 'No score: a choice counts once you open its answer.';
+  for (const [steps, remark] of [
+    ['answer answer skip skip', TOO_FEW],
+    ['answer answer', TOO_FEW],
+    ['choose', TOO_FEW],
+    ['choose choose choose choose', UNOPENED],
+    ['answer answer choose skip', UNOPENED],
+    ['answer answer answer choose', 'You predicted 3 of 3 correctly.'],
+  ]) {
+    const page = await open(address, { reducedMotion: true });
+    for (const [n, step] of steps.split(' ').entries()) {
+      const id = questionIds(pages)[n];
+      await (step === 'skip' ? jumpTo(page, id) : choose(page, id, 'right'));
+      if (step !== 'choose') await forward(page);
+    }
+    same(`the summary after "${steps}"`, await score(page), remark);
+    await page.close();
+  }
+
+  const page = await open(address, { reducedMotion: true });
+  await choose(page, await page.getAttribute('.question[id^=advanced]', 'id'), 'right');
+  await page.keyboard.press('Escape');
+  same('the summary after a choice in an advanced chapter', await score(page), TOO_FEW);
+  await page.close();
+}
+
+/** @type {(address: string, pages: Outline[]) => Promise<void>} */
 async function optionsWhileAnswerPlays(address, pages) {
   const page = await openWithFakeClock(`${address}#${questionIds(pages)[0]}`);
   const disabled = async () => (await page.$$eval('.shown .options button', (all) => all.map((one) => [one.ariaDisabled, getComputedStyle(one).opacity < 1].join()))).join(' ');
@@ -217,9 +253,12 @@ async function endingInView(address, pages, size) {
     await answerRightly(page, pages);
     await score(page);
     const box = (part) => page.locator(part).boundingBox();
-    const [words, link, controls, table] = await Promise.all(['.shown .score', '.shown .ending a', '#controls', '.shown .outcomes'].map(box));
-    check(`${name}: the score and the link are in view`, [words, link].every(({ y, height }) => y + height <= controls.y + 1), { words, link, controls });
-    check(`${name}: they cover nothing of the table`, table.y + table.height <= Math.min(words.y, link.y), { table, words, link });
+    const [words, link, controls] = await Promise.all(['.shown .score', '.shown .ending a', '#controls'].map(box));
+    check(`${name}: the score and the link are in view`, [words, link].every(({ y, height }) => y >= 0 && y + height <= controls.y + 1), { words, link, controls });
+
+    if (SHORT_SIZES.includes(size)) await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
+    const [table, nextStep, result] = await Promise.all(['.shown .outcomes', '.shown .next-step', '.shown .result'].map(box));
+    check(`${name}: they cover nothing of the table or the next step`, [table, nextStep].every(({ y, height }) => y + height <= result.y + 1), { table, nextStep, result });
     await page.close();
   }
 }

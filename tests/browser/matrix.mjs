@@ -1,5 +1,6 @@
 // All sixteen runs in one page.
 import { BYTES_MAX, DESKTOP, PHONE, audit, check, make, open, run, same, stageText, walk, strategyTitle } from './browser.mjs';
+import { runByKeyboard } from './keyboard.mjs';
 
 export async function matrixPage() {
   const made = make('matrix.html', 'export', '--matrix', '--format', 'html');
@@ -24,6 +25,7 @@ export async function matrixPage() {
     await keys(page);
     await page.close();
   }
+  await runByKeyboard(made.address);
 }
 
 const title = (page) => page.textContent('.shown h2');

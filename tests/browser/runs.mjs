@@ -1,5 +1,6 @@
 // The page of one run: steps, controls, widths, themes and escaping.
 import { BYTES_MAX, DESKTOP, PHONE, SIZES, SMALL_PHONE, audit, check, make, open, same, stageText, swipe, textWithoutScript, walk, write } from './browser.mjs';
+import { runByKeyboard } from './keyboard.mjs';
 
 const RUN = ['--strategy', 'verify-then-retry', '--fault', 'late-commit'];
 
@@ -10,6 +11,7 @@ export async function runPages() {
   await everySize(made);
   await everyControl(made);
   await transcript(made);
+  await runByKeyboard(made.address);
   await withoutScript(made);
   await hostile();
   await fromRightToLeft();

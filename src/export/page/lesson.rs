@@ -7,7 +7,7 @@
 //!   text      the chapter, the headline, the sentences, what the model says on the stage, and the cues
 //!   figure    a slide, code, or the table of a summary
 //!   options   only on a question or its answer
-//!   ending    the next steps, and the reader's score
+//!   ending    the next steps; a second one has the reader's score
 //! ```
 //!
 //! - `data-clip` selects the page's animation, unless it is a [slide](super). A summary uses `data-summary` instead.
@@ -164,7 +164,7 @@ fn section(app: &mut App, recording: &mut Recording) -> Element {
     } else {
         section = section.child(narration.children(cues(app))).children(figure::of_page(app));
     }
-    section.children(question_options(state)).children(ending(state))
+    section.children(question_options(state)).children(endings(state))
 }
 
 fn question_options(state: &LessonState) -> Option<Element> {
@@ -273,13 +273,18 @@ pub(super) fn next_steps(state: &LessonState) -> Vec<Element> {
 }
 
 /// The next steps and, on a last page, the score and the link to the advanced chapters.
-fn ending(state: &LessonState) -> Option<Element> {
-    let mut parts = next_steps(state);
+fn endings(state: &LessonState) -> Vec<Element> {
+    let mut endings = Vec::new();
+    let steps = next_steps(state);
+    if !steps.is_empty() {
+        endings.push(element("div").class("ending").children(steps));
+    }
     if state.is_at_end() {
         // The script fills in the score.
-        parts.push(element("p").child(element("span").class("score")).children(advanced_link(state)));
+        let score = element("span").class("score");
+        endings.push(element("p").class("ending result").child(score).children(advanced_link(state)));
     }
-    if parts.is_empty() { None } else { Some(element("div").class("ending").children(parts)) }
+    endings
 }
 
 /// The link to the advanced chapters, if the next chapter is the first of them.

@@ -107,12 +107,12 @@ pub(super) fn render_into_film(film: &mut Film, run: &Trace, title: &str, ascii:
 }
 
 fn transcript<'a>(runs: impl IntoIterator<Item = &'a Trace>) -> Element {
-    let of_run =
-        |run: &Trace| [element("h2").text(names::run_title(run)), element("pre").text(report::story::text(run))];
-    // With `tabindex`, a click on the text gives the focus to the transcript, so that the keys scroll it.
+    // With `tabindex`, a click on the text gives it the focus, so that the keys scroll it. On `<details>` itself, that
+    // attribute would keep Tab from reaching `<summary>`.
+    let part = |tag| element(tag).attribute("tabindex", "-1");
+    let of_run = |run: &Trace| [part("h2").text(names::run_title(run)), part("pre").text(report::story::text(run))];
     element("details")
         .attribute("id", "transcript")
-        .attribute("tabindex", "-1")
         .child(element("summary").text("Settings and transcript"))
         .children(runs.into_iter().flat_map(of_run))
 }
