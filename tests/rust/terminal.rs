@@ -13,3 +13,4 @@ mod lab;
 pub(crate) mod process;
 mod seats;
 pub(crate) mod session;
+mod start_page;

@@ -15,7 +15,7 @@ impl App {
     pub(super) fn checkpoint(&self) -> Checkpoint {
         // If the speaker has opened a prepared answer to an audience's question, resume on the page that they left.
         let mut lesson = self.main_lesson().checkpoint();
-        lesson.page = self.places.return_page().unwrap_or(lesson.page);
+        lesson.page = self.page_index_of_talk();
 
         let rounded_seconds = self.talk.elapsed.as_secs() / TIMER_STEP_S * TIMER_STEP_S;
         Checkpoint {

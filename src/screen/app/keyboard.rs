@@ -8,6 +8,9 @@ use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent};
 
+use crate::keys;
+use crate::keys::step::StepDirection;
+
 /// No key repeats this quickly. Such presses were queued, as on a slow connection, so their gap says nothing.
 const READ_TOGETHER_WITHIN: Duration = Duration::from_millis(5);
 /// The fast repeats of a held key are at most this far apart.
@@ -71,6 +74,10 @@ impl CommandSource {
 
     fn repeats_within(self, limit: Duration) -> bool {
         matches!(self, Self::Key { repeated_after: Some(interval), .. } if interval < limit)
+    }
+
+    pub(super) fn is_page_down(self) -> bool {
+        matches!(self, Self::Key { key, .. } if keys::page_key_direction(&key) == Some(StepDirection::Forward))
     }
 
     pub(super) fn is_f5(self) -> bool {

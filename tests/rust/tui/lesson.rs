@@ -4,6 +4,7 @@
 
 mod adapted_pictures;
 mod banners;
+mod double_press;
 mod drawn_point;
 mod final_pane;
 mod last_pages;
@@ -14,11 +15,13 @@ mod pages;
 mod person;
 mod place;
 mod playback;
+mod prepared_answers;
 mod released;
 mod reload;
 mod schedule;
 mod slides;
 mod small_windows;
+mod start_page;
 mod stepping;
 mod story;
 mod stray_keys;

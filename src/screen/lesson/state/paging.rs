@@ -5,6 +5,7 @@
 //!
 //! A lesson has up to two *parts*: the main lesson, and the advanced chapters. Each may have several summaries or none.
 
+use std::num::NonZero;
 use std::ops::Range;
 
 use retryscope_core::lesson::View;
@@ -82,6 +83,15 @@ impl LessonState {
         }
     }
 
+    /// Goes to the page of the main lesson that has this number in its title row. An answer's number leads to its
+    /// question, which the audience may not have seen.
+    pub(crate) fn go_to_page_number(&mut self, number: NonZero<usize>) {
+        self.page_index = number.get().min(self.main_page_count()) - 1;
+        if self.page().kind == PageKind::Answer {
+            self.turn_to_previous_page();
+        }
+    }
+
     /// Goes to the last summary of the main lesson, or else to its last page.
     pub(crate) fn go_to_closing_page(&mut self) {
         self.page_index = self.closing_page_index();
@@ -93,7 +103,7 @@ impl LessonState {
     }
 
     /// The index of the main lesson's last summary, or of its last page if it has no summary.
-    fn closing_page_index(&self) -> usize {
+    pub(crate) fn closing_page_index(&self) -> usize {
         let main_pages = 0..self.main_page_count();
         self.last_summary_in(main_pages.clone()).unwrap_or(main_pages.end - 1)
     }

@@ -47,9 +47,14 @@ impl LessonState {
             return None;
         }
         let duration_ms = self.planned_ms(self.page_index)?;
-        // Index 0 is the first page, which is not timed.
-        let from_ms: u64 = (1..self.page_index).filter_map(|index| self.planned_ms(index)).sum();
+        let from_ms = self.planned_start_ms();
         Some(Slot { from_s: from_ms.div_ceil(1_000), until_s: (from_ms + duration_ms).div_ceil(1_000) })
+    }
+
+    /// The time of the talk timer at which the current page should appear.
+    pub(crate) fn planned_start_ms(&self) -> u64 {
+        // Index 0 is the first page, which is not timed.
+        (1..self.page_index).filter_map(|index| self.planned_ms(index)).sum()
     }
 
     /// A page's share of its chapter's duration.
