@@ -183,8 +183,8 @@ fn the_repeats_of_two_attempts_never_share_a_numbered_name() {
         .map(|call| json!({ "call": call, if call % 3 == 0 { "response" } else { "request" }: "lose" }))
         .collect();
     // The first request and its resend each arrive three times.
-    let copied = json!({ "copies": 3, "apart": "1s" });
-    let copies = [1, 2].map(|call| json!({ "call": call, "request": copied, "response": "lose" })).to_vec();
+    let three_times = json!({ "copies": 3, "apart": "1s" });
+    let copies = [1, 2].map(|call| json!({ "call": call, "request": three_times, "response": "lose" })).to_vec();
 
     for (fault, others) in [(&resends, 0), (&resends, 1), (&copies, 0), (&copies, 1)] {
         let others = vec![json!({ "startsAt": "1h" }); others];
