@@ -1,11 +1,12 @@
 //! Compares the lab's throughput with a bare server on the same stack, and measures the proxy's added latency and the
-//! evidence ledger's scaling.
+//! scaling of the evidence ledger and of a fault-free run's summary.
 //!
 //! `cargo bench --bench lab`
 
 use std::convert::Infallible;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
+use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
@@ -68,6 +69,21 @@ fn main() {
     }
     let [small, large] = [100_000, 1_000_000].map(ledger_time);
     println!("ledger, 1,000,000 calls: {large:.2?}, {:.1} times that of 100,000", large.div_duration_f64(small));
+    let [small, large] = [10_000, 100_000].map(summary_time);
+    println!("summary, 100,000 writes: {large:.2?}, {:.1} times that of 10,000", large.div_duration_f64(small));
+}
+
+/// Summarises a fault-free run, which includes choosing the writes to test.
+fn summary_time(writes: u32) -> Duration {
+    let options = Options { expect: NonZeroU32::new(writes), ..Options::default() };
+    let lab = Lab::open(any_port(), setup(), None, options).expect("a port");
+    let mut client = Client::connect(lab.address);
+    (0..writes).for_each(|_| client.pay());
+
+    let started = Instant::now();
+    let summary = lab.engine.settle();
+    assert_eq!(summary.writes_to_test().expect("one kind").len(), 2);
+    started.elapsed()
 }
 
 /// Judges a counted run in which every task loses its first response and is replayed.

@@ -122,6 +122,7 @@ pub(super) fn lab(fault_names: impl Iterator<Item = &'static str>) -> String {
 const LAB: &str = "\
 Examples:
   retryscope lab --fault lost-ack
+  retryscope lab --faults \"none,lost-ack\" --expect 1 -- python pay.py
   retryscope lab --faults all --expect 1 --time-scale 0.05 -- node pay.js
   retryscope lab --faults all --any-path --at-most-once -- python post.py
   retryscope lab --upstream http://localhost:3000 --count \"GET /orders\"

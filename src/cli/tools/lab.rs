@@ -1,6 +1,6 @@
 //! `lab`: runs a mock payment API or a reverse proxy, and injects faults into a real client's requests.
 //!
-//! In `retryscope lab --fault lost-ack -- node pay.js`, the *client command* is `node pay.js`. The lab starts that
+//! In `retryscope lab --faults all -- node pay.js`, the *client command* is `node pay.js`. The lab starts that
 //! command, and judges the run. Without a client command, the lab serves whichever client the user points at it.
 //!
 //! If the client gives up under a fault, the lab may *rerun* it without a fault, to check that it can complete at all.

@@ -242,7 +242,8 @@ impl Ledger {
         self.counting == Counting::Responses
     }
 
-    const fn task_indices(&self) -> Range<TaskId> {
+    /// Tasks are indexed from 0 in the order of their first calls.
+    pub(crate) const fn task_indices(&self) -> Range<TaskId> {
         0..self.task_results.len()
     }
 
@@ -251,16 +252,37 @@ impl Ledger {
     }
 
     /// The identity of a task's first call.
-    fn task_identity(&self, task: TaskId) -> &Identity {
+    pub(crate) fn task_identity(&self, task: TaskId) -> &Identity {
         &self.tasks.all[task].identity
     }
 
-    fn has_effect(&self, task: TaskId) -> bool {
+    pub(crate) fn first_call_of(&self, task: TaskId) -> CallId {
+        self.tasks.all[task].first_call
+    }
+
+    pub(crate) fn has_key(&self, task: TaskId) -> bool {
+        self.task_identity(task).key.is_some()
+    }
+
+    pub(crate) fn effects_of(&self, task: TaskId) -> usize {
+        self.task_results[task].effects as usize
+    }
+
+    pub(crate) fn has_effect(&self, task: TaskId) -> bool {
         self.task_results[task].effects > 0
     }
 
+    pub(crate) fn was_credited_by_guess(&self, task: TaskId) -> bool {
+        self.task_results[task].was_credited_by_guess
+    }
+
+    /// Whether a fault has [tested](Self::mark_tested) a task.
+    pub(crate) fn was_faulted(&self, task: TaskId) -> bool {
+        self.tasks.all[task].was_faulted
+    }
+
     /// Whether the client has received no success for a task. The task may have taken effect all the same.
-    fn failed_for_client(&self, task: TaskId) -> bool {
+    pub(crate) fn failed_for_client(&self, task: TaskId) -> bool {
         !self.tasks.all[task].client_saw_success()
     }
 

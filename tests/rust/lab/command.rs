@@ -259,7 +259,8 @@ fn the_table_renders_as_text_markdown_and_junit() {
     assert!(page.contains("| lost-ack | 2 | duplicate | completed | quiet duplicate | 2 | 0 (no key) | "), "{page}");
     let xml = text(&lab(&["--faults", FAULTS, "--format", "junit"], "naive").stdout);
     assert!(xml.contains("<testsuite name=\"retryscope lab\" tests=\"4\" failures=\"2\" errors=\"0\">"), "{xml}");
-    let why = "<failure message=\"duplicate, charges=2, client reported: completed (quiet duplicate)\"/>";
+    let why = "<failure message=\"duplicate, charges=2, client reported: completed (quiet duplicate); fault injected \
+        into POST /charges\"/>";
     assert_eq!(xml.matches(why).count(), 2, "{xml}");
 }
 

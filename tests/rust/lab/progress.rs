@@ -25,12 +25,21 @@ impl Progress {
 
 /// In the client, the name of its run's fault. `None` without `--faults`.
 pub(super) fn current_run() -> Option<String> {
+    latest_progress()?.split(" on ").next().map(str::to_owned)
+}
+
+/// In the client, the name of the write that its run is aimed at.
+pub(super) fn current_write() -> Option<String> {
+    latest_progress()?.split_once(" on ").map(|(_, write)| write.to_owned())
+}
+
+/// The end of a line such as `2 of 19: lost-ack on POST /orders`.
+fn latest_progress() -> Option<String> {
     let progress = fs::read_to_string(env::var(PROGRESS_FILE).expect("a path")).expect("the lab's progress");
     progress.lines().rev().find_map(|line| {
         if line.starts_with("Running the client once more") {
             return Some("none".to_owned());
         }
-        // Such as `2 of 19: lost-ack`.
         Some(line.split_once(" of ")?.1.split_once(": ")?.1.to_owned())
     })
 }

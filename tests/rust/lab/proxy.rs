@@ -72,7 +72,9 @@ fn keyed_by(key: Option<&str>, shop: SocketAddr, pattern: &str, count: Option<Co
     let address = format!("http://{shop}/api").parse().expect("an address");
     let match_patterns: Vec<Pattern> = vec![pattern.parse().expect("a pattern")];
     let upstream = Upstream { address, match_patterns, count, key: key.map(str::to_owned) };
-    open_with(setup, Some(upstream), Options::default())
+    // The other patterns of these tests may be the lab's default, but only `--match` selects every method.
+    let typed_patterns = if pattern.starts_with('*') { vec![pattern.to_owned()] } else { Vec::new() };
+    open_with(setup, Some(upstream), Options { typed_patterns, ..Options::default() })
 }
 
 fn order(lab: &Lab, key: Option<&str>) -> std::io::Result<Answer> {

@@ -1,22 +1,41 @@
-//! `lab --faults`: runs the client once under each fault, and prints a table of the results.
+//! `lab --faults`: runs the client under each fault, and prints a table with one result for each.
 //!
-//! The run without a fault is the *baseline*, which shows how many effects the client intends. It therefore runs first,
-//! but keeps its place in the table: `--faults lost-ack,none` runs `none` first, and prints it second.
+//! The run without a fault is the *baseline*, which shows the client's writes and how many effects it intends. It
+//! therefore runs first, but keeps its place in the table: `--faults lost-ack,none` runs `none` first, and prints it
+//! second. An aimed fault then gets one run for each of those writes.
 //!
 //! An MCP client may get a second round of runs. Some faults reset the connection. If the mock streams its response,
 //! that reset comes after the headers, when many clients no longer resend. So `--faults all` repeats those faults
 //! without streaming, which gives an *early reset*: one that comes before any part of the response.
 
 use std::io::{Write as _, stderr};
-use std::ops::ControlFlow;
 
-use retryscope_tools::lab::engine::Setup;
+use retryscope_tools::lab::engine::{Setup, Write};
 use retryscope_tools::lab::session::Signals;
-use retryscope_tools::lab::summary::RunSummary;
+use retryscope_tools::lab::summary::{RunSummary, WriteRun, test_each_write};
 use retryscope_tools::lab::{Lab, table};
 
 use super::{LabFormat, LabOptions, fault_free, root_certificate_line, root_certificate_path, run_for_summary_only};
 use crate::cli::output::{EXIT_FAILED, EXIT_OK, Failure, print};
+
+/// Why the table ends before its last run.
+enum Stop {
+    /// A signal such as Ctrl-C, with its exit status.
+    Signal(u8),
+    Error(Failure),
+}
+
+/// Runs the rows of one table.
+struct Runner<'a> {
+    options: &'a LabOptions,
+    lab: &'a Lab,
+    signals: &'a Signals,
+    baseline: Option<RunSummary>,
+    /// The baseline's writes that each get a run under an aimed fault.
+    writes: Vec<Write>,
+    /// How many runs the rows so far have planned. A row that fails skips its remaining numbers in the progress.
+    planned_runs: usize,
+}
 
 /// Each of `setups` configures the lab for one row of the table. Returns the exit status.
 pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u8, Failure> {
@@ -25,26 +44,12 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
         _ = writeln!(stderr(), "{}", root_certificate_line(&root));
     }
 
-    let baseline_index = setups.iter().position(|setup| setup.scenario.fault.plan.is_empty());
-    let mut first_round: Vec<Setup> =
-        setups.iter().filter(|setup| !setup.scenario.fault.plan.is_empty()).cloned().collect();
-    if let Some(index) = baseline_index {
-        first_round.insert(0, setups[index].clone());
-    }
-
-    let has_baseline = baseline_index.is_some();
-    let mut runs = Vec::new();
-    if let ControlFlow::Break(status) = run_round(options, lab, signals, &first_round, has_baseline, &mut runs)? {
-        return Ok(status);
-    }
-
-    let second_round = if lab.engine.has_streamed_call() { options.early_reset_runs(setups) } else { Vec::new() };
-    if !second_round.is_empty() {
-        lab.engine.stop_streaming();
-        if let ControlFlow::Break(status) = run_round(options, lab, signals, &second_round, has_baseline, &mut runs)? {
-            return Ok(status);
-        }
-    }
+    let runner = Runner { options, lab, signals, baseline: None, writes: Vec::new(), planned_runs: 0 };
+    let mut runs = match runner.run_rows(setups) {
+        Ok(runs) => runs,
+        Err(Stop::Signal(status)) => return Ok(status),
+        Err(Stop::Error(failure)) => return Err(failure),
+    };
 
     // If the client gave up under a fault, this may run it again without a fault. If the client does not complete even
     // then, the runs in which it gave up are marked as failed.
@@ -53,10 +58,6 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
         return Ok(status);
     }
 
-    // Move the baseline back from the front to where the user listed it.
-    if let Some(index) = baseline_index {
-        runs[..=index].rotate_left(1);
-    }
     print_table(options, &runs)?;
 
     // `trouble` is an error of the lab itself, as opposed to a failure of the client.
@@ -69,33 +70,92 @@ pub(super) fn run(options: &LabOptions, lab: &Lab, setups: &[Setup]) -> Result<u
     Ok(if has_failed { EXIT_FAILED } else { EXIT_OK })
 }
 
-/// Runs the client once for each setup, and appends the results to `runs`. With `has_baseline`, every later run is
-/// compared with the first of `runs`. Returns `Break` with the exit status after a signal, such as Ctrl-C.
-fn run_round(
-    options: &LabOptions,
-    lab: &Lab,
-    signals: &Signals,
-    setups: &[Setup],
-    has_baseline: bool,
-    runs: &mut Vec<RunSummary>,
-) -> Result<ControlFlow<u8>, Failure> {
-    let total = runs.len() + setups.len();
-    for setup in setups {
-        _ = writeln!(stderr(), "{} of {total}: {}", runs.len() + 1, setup.scenario.fault.name);
-        lab.engine.reset(Some(setup.clone()));
-        if has_baseline && let Some(baseline) = runs.first() {
-            lab.engine.compare_with(baseline);
+impl Runner<'_> {
+    /// Returns one result for each of `setups`, in their order, followed by those of any second round.
+    fn run_rows(mut self, setups: &[Setup]) -> Result<Vec<RunSummary>, Stop> {
+        let mut with_fault = setups.to_vec();
+        let baseline_index = setups.iter().position(|setup| setup.scenario.fault.plan.is_empty());
+        if let Some(index) = baseline_index {
+            let setup = with_fault.remove(index);
+            self.run_baseline(&setup, &with_fault)?;
         }
 
-        runs.push(run_for_summary_only(options, lab, signals)?);
+        let mut runs = self.run_round(&with_fault)?;
+        if self.lab.engine.has_streamed_call() {
+            let second_round = self.options.early_reset_runs(setups);
+            if !second_round.is_empty() {
+                self.lab.engine.stop_streaming();
+                runs.extend(self.run_round(&second_round)?);
+            }
+        }
+
+        if let Some((index, baseline)) = baseline_index.zip(self.baseline) {
+            runs.insert(index, baseline);
+        }
+        Ok(runs)
+    }
+
+    fn run_baseline(&mut self, setup: &Setup, later_rows: &[Setup]) -> Result<(), Stop> {
+        let baseline = self.run_client(setup, None, 1 + later_rows.len())?;
+        self.planned_runs = 1;
+
+        if later_rows.iter().any(Setup::has_aimed_fault) {
+            self.writes = baseline.writes_to_test().map_err(|error| Stop::Error(error.to_string().into()))?.to_vec();
+        }
+        if self.writes.len() > 1 {
+            _ = writeln!(stderr(), "The client has {} writes to test, each in a run of its own.", self.writes.len());
+        }
+        self.baseline = Some(baseline);
+        Ok(())
+    }
+
+    fn run_round(&mut self, setups: &[Setup]) -> Result<Vec<RunSummary>, Stop> {
+        let run_count = |runner: &Self, setup| runner.writes_under(setup).len().max(1);
+        let total = self.planned_runs + setups.iter().map(|setup| run_count(self, setup)).sum::<usize>();
+
+        let mut results = Vec::new();
+        for setup in setups {
+            let result = test_each_write(self.writes_under(setup), |run| self.run_client(setup, Some(run), total))?;
+            results.push(match result {
+                Some(result) => result,
+                None => self.run_client(setup, None, total)?,
+            });
+            self.planned_runs += run_count(self, setup);
+        }
+        Ok(results)
+    }
+
+    fn writes_under(&self, setup: &Setup) -> &[Write] {
+        if setup.has_aimed_fault() { &self.writes } else { &[] }
+    }
+
+    /// Prints the progress, as in `3 of 5: lost-ack on POST /payments`, and runs the client once.
+    fn run_client(&self, setup: &Setup, aim: Option<WriteRun<'_>>, total: usize) -> Result<RunSummary, Stop> {
+        let Self { options, lab, signals, .. } = *self;
+        let number = self.planned_runs + 1 + aim.map_or(0, |aim| aim.index);
+        let write = aim.map_or_default(|aim| {
+            let repeat = if aim.is_repeat { ", again, because it came at another position" } else { "" };
+            format!(" on {}{repeat}", aim.write.name())
+        });
+        _ = writeln!(stderr(), "{number} of {total}: {}{write}", setup.scenario.fault.name);
+
+        lab.engine.reset(Some(setup.clone()));
+        if let Some(baseline) = &self.baseline {
+            lab.engine.compare_with(baseline);
+        }
+        if let Some(aim) = aim {
+            lab.engine.aim_at(aim.write);
+        }
+
+        let summary = run_for_summary_only(options, lab, signals).map_err(Stop::Error)?;
         if let Some(status) = signals.status() {
-            return Ok(ControlFlow::Break(status));
+            return Err(Stop::Signal(status));
         }
         if let Some(error) = lab.engine.client_start_error() {
-            return Err(error.into());
+            return Err(Stop::Error(error.into()));
         }
+        Ok(summary)
     }
-    Ok(ControlFlow::Continue(()))
 }
 
 fn print_table(options: &LabOptions, runs: &[RunSummary]) -> Result<(), Failure> {

@@ -137,6 +137,9 @@ fn proxy_report(lab: &StdioLab, summary: &RunSummary, expected: Option<&Expect>)
     if let Some(evidence) = summary.evidence_text() {
         parts.push(format!("Evidence: {evidence}.\n"));
     }
+    if let Some(writes) = summary.faulted_writes_text() {
+        parts.push(format!("Fault injected into: {writes}.\n"));
+    }
     // This is a failure that counts only under `--strict`, such as a task that no fault touched.
     if let Some(failure) = summary.strict_failure() {
         parts.push(format!("Failed {failure}.\n"));

@@ -51,7 +51,9 @@ const ALL_FAULTS: &str = "all";
 #[command(mut_arg("within", |arg| arg.help_heading(RUN)), mut_arg("until_report", |arg| arg.help_heading(RUN)))]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct LabOptions {
-    /// Run the client once per listed fault, or "all"
+    /// Run the client under each listed fault, or "all"
+    ///
+    /// Include "none". The lab then learns which requests write, and gives each kind of write the fault in runs of its own.
     #[arg(long, value_name = "FAULT,...", value_delimiter = ',', conflicts_with = "fault", requires = "client")]
     #[arg(value_parser = PossibleValuesParser::new(faults::names().chain([ALL_FAULTS])))]
     #[arg(help_heading = MAIN)]
@@ -76,8 +78,8 @@ pub struct LabOptions {
     /// Requests that write: "POST /orders" [default: every POST]
     ///
     /// A method, a path and optionally text in the body: "POST /orders", "PUT /v1/*", "POST /graphql mutation". May be
-    /// repeated. Other requests pass through. With a count or --any-path, the default also includes PATCH. With
-    /// --mcp-stdio, a tool name; the default is every tool that is not read-only.
+    /// repeated. Other requests pass through. The default also includes PATCH with --any-path, and PUT and PATCH with a
+    /// count. With --mcp-stdio, a tool name; the default is every tool that is not read-only.
     #[arg(long = "match", value_name = "REQUEST", help_heading = MAIN)]
     pub(super) patterns: Vec<String>,
 

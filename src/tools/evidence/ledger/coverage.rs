@@ -64,8 +64,8 @@ impl Judge<'_> {
         if ledger.task_identity(task).is_declared_write {
             return true;
         }
-        // The task resembles the counted orders, as `POST /backup/orders` does. That means nothing for a PATCH, which
-        // usually has the fields of the order that it updates.
+        // The task resembles the counted orders, as `POST /backup/orders` does. That means nothing for a PUT or a
+        // PATCH, which usually has the fields of the order that it updates.
         let shared_features =
             features(ledger, task).filter(|feature| self.count_coverage.counted_features.contains(feature)).count();
         if shared_features >= SHARED_FEATURES_MIN && !ledger.task_identity(task).is_unselected_patch {

@@ -85,6 +85,7 @@ impl Judge<'_> {
         }
         // The total is as intended.
         match self.check_total_for_lost_task() {
+            TotalCheck::Trusted if self.replay_may_hide_duplicate() => TotalVerdict::NewDoubt(Doubt::StaleKey),
             TotalCheck::Trusted => TotalVerdict::ExactlyOnce,
             TotalCheck::HidesLostTask => TotalVerdict::DuplicateHidesLoss,
             TotalCheck::Doubtful(doubt) => TotalVerdict::NewDoubt(doubt),
@@ -197,10 +198,33 @@ impl Judge<'_> {
         self.tasks_with_effect().find_map(|task| self.doubt_about_surplus_ids(task))
     }
 
+    /// Whether a write may have been replayed from an earlier run, so that a duplicate took its place in the total.
+    ///
+    /// For example, an order has a fixed key and is only replayed. A payment times out, and its reworded retry pays
+    /// again. That adds up to `--expect 2`.
+    fn replay_may_hide_duplicate(&self) -> bool {
+        let ledger = self.ledger;
+        if !ledger.has_count() || !ledger.tasks.all.iter().any(|task| task.was_faulted) {
+            return false;
+        }
+        if ledger.task_indices().any(|task| self.may_be_replayed_from_earlier_run(task)) {
+            return ledger.has_duplicated_task() || self.credited_effects_suggest_duplicate();
+        }
+
+        // The earlier run may have been another lab's. An unmarked replay then looks like a write that the count does
+        // not cover, so it takes a clear duplicate to suspect it.
+        let is_uncounted_with_key = |task| {
+            ledger.task_identity(task).key_or_operation_id().is_some()
+                && !ledger.has_effect(task)
+                && self.has_uncounted_endpoint(task)
+        };
+        self.has_task_that_wrote_twice() && ledger.task_indices().any(is_uncounted_with_key)
+    }
+
     /// Whether a task succeeded without an effect, and the same request took effect in an earlier run.
     ///
     /// The service may still know the key from that run (a *stale* key), and only have replayed its response.
-    fn may_be_replayed_from_earlier_run(&self, task: usize) -> bool {
+    pub(super) fn may_be_replayed_from_earlier_run(&self, task: usize) -> bool {
         let ledger = self.ledger;
         let succeeded_without_effect = ledger.task_results[task].first_success.is_some() && !ledger.has_effect(task);
         succeeded_without_effect && ledger.took_effect_in_earlier_run(task)

@@ -30,6 +30,11 @@ impl Ledger {
         if has_one_route { HashSet::new() } else { rivals }
     }
 
+    /// Whether the lab has had to choose between different routes.
+    pub(crate) fn has_guessed_route(&self) -> bool {
+        !self.rivals_for_guessed_route().is_empty()
+    }
+
     /// Whether a task was credited by a guess, and nothing has proven that its endpoint writes.
     pub(super) fn has_guess_on_unproven_route(&self, task: TaskId) -> bool {
         self.task_results[task].was_credited_by_guess

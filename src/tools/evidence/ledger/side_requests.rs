@@ -66,10 +66,6 @@ impl Ledger {
         let undeclared = self.task_indices().filter(|task| !self.task_identity(*task).is_declared_write);
         undeclared.filter(|task| !writes.contains(*task)).collect()
     }
-
-    fn has_key(&self, task: TaskId) -> bool {
-        self.task_identity(task).key.is_some()
-    }
 }
 
 impl Judge<'_> {

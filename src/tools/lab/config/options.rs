@@ -53,8 +53,14 @@ pub struct Options {
     pub time_limits: TimeLimits,
 
     // The remaining fields record what the user typed, so that the lab's advice can fit the command line.
-    /// Whether the command line had `--match`.
-    pub has_match_option: bool,
+    /// The patterns of `--match`.
+    pub typed_patterns: Vec<String>,
+    /// The names in `--fault` or `--faults`.
+    pub listed_faults: Vec<String>,
+    /// The options on the command line that `--faults` does not allow, such as `--out`.
+    pub single_run_options: Vec<&'static str>,
+    /// Whether the command line had `--mcp-stdio`, under which a pattern is the name of a tool.
+    pub is_mcp_stdio: bool,
     /// The command line left the choice of the mock's contract to the lab.
     pub has_default_contract: bool,
     /// The faults that copy a request, if `--faults` has `all`.
@@ -70,6 +76,11 @@ impl Options {
     /// The header or body field that identifies a task, such as `order_id` after `--key order_id`.
     pub(crate) fn task_field(&self) -> Option<&str> {
         self.key.as_deref()
+    }
+
+    /// Whether the command line had `--match`.
+    pub(crate) const fn has_match_option(&self) -> bool {
+        !self.typed_patterns.is_empty()
     }
 
     /// Whether the user has selected the writes of `--any-path` with `--match`.

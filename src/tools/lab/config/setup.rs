@@ -47,4 +47,12 @@ impl Setup {
             time_scale: 1.0,
         }
     }
+
+    /// The lab aims only a single fault that is planned for call 1, or a single outage that starts at time 0. Any other
+    /// plan, such as one for calls 2 and 3, is followed as written.
+    pub fn has_aimed_fault(&self) -> bool {
+        let plan = &self.scenario.fault.plan;
+        let starts_at_once = plan.call(1).is_some() || plan.outages.iter().any(|outage| outage.from.is_zero());
+        self.when == FaultSchedule::AsPlanned && plan.len() == 1 && starts_at_once
+    }
 }

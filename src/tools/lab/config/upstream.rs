@@ -15,6 +15,8 @@ pub use crate::http::{Header, header};
 /// Selects requests by method, path and optionally body text, as in `POST /rpc create_order`. `*` is a wildcard.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pattern {
+    /// The pattern as the user typed it.
+    text: String,
     /// `None` matches every method.
     method: Option<Method>,
     path: String,
@@ -65,11 +67,15 @@ impl FromStr for Pattern {
             name if name.bytes().all(|byte| byte.is_ascii_uppercase()) => Some(name.parse().map_err(|_| expected)?),
             _ => return Err(expected.to_owned()),
         };
-        Ok(Self { method, path: path.to_owned(), body: format!("*{body}*") })
+        Ok(Self { text: text.to_owned(), method, path: path.to_owned(), body: format!("*{body}*") })
     }
 }
 
 impl Pattern {
+    pub(crate) fn text(&self) -> &str {
+        &self.text
+    }
+
     pub fn matches_route(&self, method: &Method, path: &str) -> bool {
         matches_pattern(&self.path, path) && self.method.as_ref().is_none_or(|expected| expected == method)
     }
@@ -77,6 +83,11 @@ impl Pattern {
     /// Whether it selects every request of its method, and so names no particular route.
     pub(crate) fn is_catch_all(&self) -> bool {
         self.path == "/*" && self.body.bytes().all(|byte| byte == b'*')
+    }
+
+    /// Whether the pattern's text is in the body, or in the action that a header names for AWS or SOAP.
+    pub(crate) fn matches_body_or_action(&self, body: &[u8], action: Option<&str>) -> bool {
+        self.matches_body(body) || action.is_some_and(|action| matches_pattern(&self.body, action))
     }
 
     pub fn matches_body(&self, body: &[u8]) -> bool {

@@ -177,6 +177,11 @@ impl RecentAttempts {
         }
     }
 
+    /// The HTTP request that has just carried `call`. `None` for an MCP call.
+    pub(super) fn request_of_latest_call(&self, call: usize) -> Option<&SentRequest> {
+        self.entries.last().filter(|entry| entry.call == Some(call)).map(|entry| &entry.request)
+    }
+
     /// Links the latest HTTP request to the call that the engine has just accepted. The latest is the right one,
     /// because the server has one thread, and submits each write as soon as it has read the body.
     pub(super) fn link_latest_to_call(&mut self, call: usize) {

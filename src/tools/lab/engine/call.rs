@@ -24,7 +24,7 @@ use serde_json::{Map, Value};
 
 use self::body::{digest, with_parsed_variables};
 pub(crate) use self::body::{read_payload, read_query, with_key_sources};
-use self::procedure::action_in_header;
+pub(crate) use self::procedure::action_in_header;
 use super::key::{FoundKey, KeyPlace, KeyRule, KeySources};
 use super::puts::UrlWrite;
 use crate::evidence::{self, Fingerprint, Identity, fields, secrets};

@@ -1,19 +1,22 @@
 //! What a run shows about its *side requests*: the logins, searches and log lines that the lab takes for writes unless
 //! `--match` leaves them out.
 
-use retryscope_core::model::Text;
-use retryscope_core::model::text::fit;
+use std::collections::BTreeSet;
 
 use super::attempts::RunEffects;
+use super::route::Routes;
 use super::state::EngineState;
-use crate::evidence::{Assessment, Ledger};
+use super::write::WriteEvidence;
+use crate::evidence::Assessment;
+use crate::lab::config::options::Options;
 
-const ROUTES_SHOWN_MAX: usize = 6;
-const ROUTE_WIDTH_MAX: usize = 60;
+const ROUTES_SHOWN_MAX: usize = 20;
+const ENDPOINTS_READ_MAX: usize = 1_000;
 
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub(crate) struct SideRequests {
-    /// The first few routes that were taken for writes, sorted and without their queries.
+    /// The first few routes that were taken for writes, sorted, as patterns of `--match`.
     pub routes: Vec<String>,
     /// Whether the lab took all routes for writes, because it has neither a count nor `--match`.
     pub are_taken_for_effects: bool,
@@ -21,12 +24,20 @@ pub(crate) struct SideRequests {
     pub may_spoil_run: bool,
     /// Whether the requests that look like defective retries may all be side requests.
     pub may_explain_defect: bool,
+    /// Whether the run was aimed at a request that may write only by the lab's guess.
+    pub may_be_aimed_at: bool,
 }
 
 impl EngineState {
-    pub(super) fn side_requests(&self, assessment: &Assessment, effects: RunEffects<'_>) -> SideRequests {
+    pub(super) fn side_requests(
+        &self,
+        assessment: &Assessment,
+        effects: RunEffects<'_>,
+        routes: &Routes<'_>,
+        options: &Options,
+    ) -> SideRequests {
         let ledger = self.ledger();
-        let routes = self.first_routes(ledger);
+        let routes = self.first_patterns(routes, options).into_iter().collect();
         if !self.may_have_side_requests() {
             return SideRequests { routes, ..SideRequests::default() };
         }
@@ -34,8 +45,12 @@ impl EngineState {
         let run = &self.current_run;
         let defective_retries = run.http_requests.suspicions.defective_retry_calls(effects);
         let has_spoiled_baseline = run.earlier_baseline.as_ref().is_some_and(|it| it.has_counted_side_requests);
+        let has_rival =
+            run.earlier_baseline.iter().flat_map(|it| &it.writes).any(|it| it.evidence == WriteEvidence::Rival);
+        let is_aimed_at_guess = self.aimed_write().is_some_and(|aimed| aimed.write.evidence != WriteEvidence::Effect);
         SideRequests {
             routes,
+            may_be_aimed_at: has_rival && is_aimed_at_guess,
             are_taken_for_effects: !run.request_kinds_taken_for_writes.is_empty(),
             may_spoil_run: assessment.side_requests.may_spoil_run || has_spoiled_baseline,
             may_explain_defect: has_spoiled_baseline || ledger.may_all_be_side_requests(&defective_retries),
@@ -62,17 +77,22 @@ impl EngineState {
         (self.upstream.is_some() || self.is_any_path) && !self.current_run.has_tool_call
     }
 
-    /// These come from the trace, in which secrets are masked.
-    fn first_routes(&self, ledger: &Ledger) -> Vec<String> {
-        let calls = ledger.first_call_of_each_endpoint().filter(|index| *index < self.simulator.calls());
-        let mut routes = Vec::new();
-        for index in calls.take(ROUTES_SHOWN_MAX) {
-            let route = self.simulator.call_args(index + 1).map().get("tool").and_then(|route| route.as_str());
-            let without_query = route.and_then(|route| route.split('?').next());
-            routes.extend(without_query.map(|route| fit(&Text::new(route), ROUTE_WIDTH_MAX, "...")));
+    /// The client may stop at its first request, so this starts with the routes of the run without a fault.
+    pub(super) fn first_patterns(&self, routes: &Routes<'_>, options: &Options) -> BTreeSet<String> {
+        // The mock payment API has no `--match`.
+        if self.is_payment_mock() {
+            return BTreeSet::new();
         }
-        routes.sort_unstable();
-        routes.dedup();
-        routes
+
+        let baseline = self.current_run.earlier_baseline.as_ref();
+        let mut patterns = baseline.map_or_default(|baseline| baseline.patterns.clone());
+        // Ids without a digit give each request an endpoint of its own, and all of them one pattern.
+        let calls = self.ledger().first_call_of_each_endpoint().filter(|index| *index < self.simulator.calls());
+        for call in calls.take(ENDPOINTS_READ_MAX) {
+            if patterns.len() < ROUTES_SHOWN_MAX {
+                patterns.insert(routes.of_call(call).pattern(options));
+            }
+        }
+        patterns
     }
 }

@@ -1,12 +1,17 @@
 //! Counts *unmatched* requests: those that `--match` does not select as writes. Without that option, the lab selects
-//! every POST, and with a count or `--any-path` also every PATCH. Unmatched requests pass through without a fault, so
-//! the user gets a warning if the write that they meant to test may be among them.
+//! every POST, under `--any-path` also every PATCH, and with a count also every PUT and PATCH. Unmatched requests pass
+//! through without a fault, so the user gets a warning if the write that they meant to test may be among them.
 
+use hyper::http::request::Parts;
 use retryscope_core::model::number::counted;
 
 use super::Engine;
 use super::aim::WriteDetection;
+use super::call::action_in_header;
 use super::state::EngineState;
+use crate::evidence::secrets::mask_text;
+use crate::lab::config::options::Options;
+use crate::lab::config::upstream::Pattern;
 
 #[derive(Default)]
 pub(super) struct UnmatchedRequests {
@@ -16,6 +21,27 @@ pub(super) struct UnmatchedRequests {
 }
 
 impl Engine {
+    /// The patterns that select a request, which are recorded as used. `body` must already be decompressed.
+    pub(crate) fn select<'a>(&self, patterns: &'a [Pattern], head: &Parts, body: &[u8]) -> Vec<&'a Pattern> {
+        let selects = |pattern: &&Pattern| {
+            pattern.matches_route(&head.method, head.uri.path())
+                && pattern.matches_body_or_action(body, action_in_header(&head.headers))
+        };
+        let selecting: Vec<&Pattern> = patterns.iter().filter(selects).collect();
+        for pattern in &selecting {
+            self.record_used_pattern(pattern.text());
+        }
+        selecting
+    }
+
+    /// Records that a pattern of `--match`, as the user typed it, has selected a request.
+    pub(crate) fn record_used_pattern(&self, pattern: &str) {
+        let used = &mut self.lock().used_patterns;
+        if !used.contains(pattern) {
+            used.insert(pattern.to_owned());
+        }
+    }
+
     /// For a PUT, PATCH or DELETE that passes through because the user gave no `--match`. It must also be counted by
     /// `record_unmatched`.
     pub(crate) fn record_unmatched_put_patch_or_delete(&self) {
@@ -48,6 +74,19 @@ impl EngineState {
         Some(format!("{requests} with PUT, PATCH or DELETE passed through untested. Select writes with --match."))
     }
 
+    /// Such a pattern fails no run by itself, because it may name a route that the client only falls back to.
+    pub(super) fn unused_pattern_warnings(&self, options: &Options) -> Vec<String> {
+        // A client that sent nothing does not show that a pattern is wrong.
+        if self.simulator.calls() == 0 && !self.has_unmatched_request() {
+            return Vec::new();
+        }
+        let unused = options.typed_patterns.iter().filter(|pattern| !self.used_patterns.contains(*pattern));
+        let warning = |pattern: &String| {
+            format!("--match \"{}\" selected no request. If it has an id, write * in its place.", mask_text(pattern))
+        };
+        unused.map(warning).collect()
+    }
+
     pub(super) fn nothing_matched_warning(&self) -> Option<String> {
         let unmatched = self.current_run.unmatched_requests.count;
         let has_matched_request = self.simulator.calls() > 0;
@@ -56,7 +95,9 @@ impl EngineState {
         }
         let reason = if !self.is_match_option_omitted {
             "none matched --match"
-        } else if self.is_any_path || self.write_detection() == WriteDetection::Count {
+        } else if self.write_detection() == WriteDetection::Count {
+            "none was a POST, a PUT or a PATCH"
+        } else if self.is_any_path {
             "none was a POST or a PATCH"
         } else {
             "none was a POST"

@@ -98,9 +98,7 @@ impl AnyPathMock {
             return matches!(head.method, Method::POST | Method::PATCH);
         }
         let body = encoding::decode(&head.headers, body).unwrap_or_else(|| body.clone());
-        patterns
-            .iter()
-            .any(|pattern| pattern.matches_route(&head.method, head.uri.path()) && pattern.matches_body(&body))
+        !self.engine.select(patterns, head, &body).is_empty()
     }
 
     /// The report may warn about requests that were not treated as writes.

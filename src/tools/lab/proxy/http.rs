@@ -51,9 +51,10 @@ impl HttpProxy {
         // The same option can also name the header or field that holds the idempotency key.
         let idempotency_key_rule = KeyRule::for_service(task_field);
         let mut call = Call::http(&request.head, &request.body, task_field, &idempotency_key_rule);
-        let is_selected = is_declared_write || engine.options().has_match_option;
-        let is_unselected_patch = request.head.method == Method::PATCH && !is_selected;
-        call.identity = call.identity.with_declared_write(is_declared_write).with_unselected_patch(is_unselected_patch);
+        let is_selected = is_declared_write || engine.options().has_match_option();
+        let is_unselected_update = matches!(request.head.method, Method::PUT | Method::PATCH) && !is_selected;
+        call.identity =
+            call.identity.with_declared_write(is_declared_write).with_unselected_patch(is_unselected_update);
 
         let (replies, mut upstream_replies) = unbounded_channel();
         // If the client disconnects, this future is cancelled, and never reaches `disarm` below. The guard then

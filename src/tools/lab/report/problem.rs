@@ -76,6 +76,8 @@ pub(super) enum Problem {
     GaveUp,
     /// The client stopped before its task took effect, and has no key that would make a retry safe.
     GaveUpWithoutKey,
+    /// The client has writes with keys, and one without a key that it does not resend. No one command suits both.
+    SendsOneWriteOnce,
 
     // The client's retry or report is wrong.
     /// A retry lacks something that the first attempt had.

@@ -65,12 +65,13 @@ pub fn text(client: &str, runs: &[RunSummary]) -> String {
 
     out.push('\n');
     out.extend(evidence_line(runs));
+    out.extend(tested_lines(runs).into_iter().map(|line| line + "\n"));
     out.extend(request_facts(runs).lines().map(|line| line + "\n"));
     let at_least = if runs.iter().any(|run| run.result.verdict.is_none()) { "at least " } else { "" };
     _ = writeln!(out, "Duplicates: {at_least}{} of {} runs", duplicates(runs), runs.len());
     _ = writeln!(out, "Quiet duplicates, which the client reported as completed: {at_least}{}", quiet_duplicates(runs));
-    for (advice, faults) in faults_by_advice(runs) {
-        _ = write!(out, "\nFailed under {}\n{}", faults.join(", "), advice.text());
+    for (heading, advice) in failures(runs) {
+        _ = write!(out, "\n{heading}\n{}", advice.text());
     }
     out + &coverage::of_table(runs)
 }
@@ -102,6 +103,7 @@ fn find_by_fault<'a>(runs: &'a [RunSummary], fault: &str) -> Option<&'a RunSumma
 pub fn markdown(client: &str, runs: &[RunSummary]) -> String {
     let mut out = format!("Client: `{}`\n\n", client.replace('`', "'"));
     out.extend(evidence_line(runs).map(|line| line + "\n"));
+    out.extend(tested_lines(runs).iter().map(|line| format!("{}\n\n", cell(line))));
     out.extend(request_facts(runs).lines().map(|line| format!("{}\n\n", cell(&line))));
     for warning in warnings(runs) {
         _ = writeln!(out, "{}\n", cell(&warning));
@@ -126,8 +128,8 @@ pub fn markdown(client: &str, runs: &[RunSummary]) -> String {
     if quiet_duplicates(runs) > 0 {
         _ = writeln!(out, "\n{QUIET_DUPLICATE}");
     }
-    for (advice, faults) in faults_by_advice(runs) {
-        _ = write!(out, "\nFailed under {}:\n\n{}", cell(&faults.join(", ")), advice.markdown());
+    for (heading, advice) in failures(runs) {
+        _ = write!(out, "\n{}:\n\n{}", cell(&heading), advice.markdown());
     }
     out
 }
@@ -142,7 +144,7 @@ pub fn json(client: &str, runs: &[RunSummary]) -> String {
 pub fn junit(client: &str, runs: &[RunSummary]) -> String {
     let case = |run: &RunSummary| Case {
         name: run.result.fault.clone(),
-        found: match run.failure_ignoring_scenario_expect() {
+        found: match run.failure_ignoring_scenario_expect().map(|reason| reason + &injection_suffix(run)) {
             None => Found::Passed,
             // The lab stopped the client before it finished.
             Some(reason) if run.result.cut_off => Found::Error(reason),
@@ -180,20 +182,47 @@ fn warnings(runs: &[RunSummary]) -> Vec<String> {
         lines.push(format!("Warning: {message} The table omits invalid requests."));
     }
     for (warning, faults) in faults_by_warning {
-        let scope = if faults.len() > FAULTS_NAMED_MAX { format!("{} runs", faults.len()) } else { faults.join(", ") };
-        lines.push(format!("Warning ({scope}): {warning}"));
+        lines.push(format!("Warning ({}): {warning}", scope(&faults)));
     }
     lines
 }
 
-/// Each distinct piece of advice once, with the faults under which the run failed that way.
-fn faults_by_advice(runs: &[RunSummary]) -> Vec<(&Advice, Vec<&str>)> {
-    let mut groups: Vec<(&Advice, Vec<&str>)> = Vec::new();
-    for run in runs.iter().filter(|run| run.failure_ignoring_scenario_expect().is_some()) {
-        let Some(advice) = &run.advice else { continue };
-        match groups.iter_mut().find(|(other, _)| *other == advice) {
+fn scope(faults: &[&str]) -> String {
+    if faults.len() > FAULTS_NAMED_MAX { format!("{} runs", faults.len()) } else { faults.join(", ") }
+}
+
+/// The writes that the passing faults have tested, as in `Tested (lost-ack): POST /orders, POST /payments`.
+fn tested_lines(runs: &[RunSummary]) -> Vec<String> {
+    let passes = runs.iter().filter(|run| run.failure_ignoring_scenario_expect().is_none());
+    let groups = faults_by(passes, RunSummary::faulted_writes_text);
+    groups.iter().map(|(writes, faults)| format!("Tested ({}): {writes}", scope(faults))).collect()
+}
+
+/// Each distinct piece of advice once for each faulted write, under a heading that names the faults and that write.
+fn failures(runs: &[RunSummary]) -> Vec<(String, &Advice)> {
+    let failed = runs.iter().filter(|run| run.failure_ignoring_scenario_expect().is_some());
+    let groups = faults_by(failed, |run| Some((injection_suffix(run), run.advice.as_ref()?)));
+    let with_heading =
+        |((suffix, advice), faults): (_, Vec<_>)| (format!("Failed under {}{suffix}", faults.join(", ")), advice);
+    groups.into_iter().map(with_heading).collect()
+}
+
+/// Follows a failure, and names the write that got the fault.
+fn injection_suffix(run: &RunSummary) -> String {
+    run.faulted_writes_text().map_or_default(|writes| format!("; fault injected into {writes}"))
+}
+
+/// Groups the faults of the runs that have a value, in the order of the runs.
+fn faults_by<'a, T: PartialEq>(
+    runs: impl Iterator<Item = &'a RunSummary>,
+    value_of: impl Fn(&'a RunSummary) -> Option<T>,
+) -> Vec<(T, Vec<&'a str>)> {
+    let mut groups: Vec<(T, Vec<&str>)> = Vec::new();
+    for run in runs {
+        let Some(value) = value_of(run) else { continue };
+        match groups.iter_mut().find(|(other, _)| *other == value) {
             Some((_, faults)) => faults.push(&run.result.fault),
-            None => groups.push((advice, vec![&run.result.fault])),
+            None => groups.push((value, vec![&run.result.fault])),
         }
     }
     groups

@@ -6,6 +6,7 @@ use retryscope::trace::Report;
 
 use super::groupings::{Counted, append};
 use super::*;
+use crate::lab::any_path;
 
 /// A request as path, headers and body.
 type Step = (&'static str, &'static str, &'static str);
@@ -54,6 +55,8 @@ fn after_fault_free_run(fault: &str, steps: &[Step], key: &str, attempts: usize)
     let fault_free = run_client(&shop("none", expecting_one()).lab, steps, key, attempts);
     let service = shop(fault, expecting_one());
     service.lab.engine.compare_with(&fault_free);
+    let [write] = fault_free.writes_to_test().expect("a few writes") else { panic!("the client has one write") };
+    service.lab.engine.aim_at(write);
     let summary = run_client(&service.lab, steps, key, attempts);
     (service, summary)
 }
@@ -104,8 +107,55 @@ fn a_request_that_starts_a_job_is_not_taken_for_a_read() {
         })
     };
     let service = open("lost-ack");
-    service.lab.engine.compare_with(&run_client(&open("none").lab, &steps, "", 2));
+    let fault_free = run_client(&open("none").lab, &steps, "", 2);
+    assert!(fault_free.writes_to_test().expect("a few writes").is_empty(), "one run searches for the write");
+    service.lab.engine.compare_with(&fault_free);
     assert_eq!(run_client(&service.lab, &steps, "", 2).result.verdict, Some(Verdict::Duplicate));
+}
+
+#[test]
+fn the_listed_routes_work_as_patterns_if_a_header_names_the_action() {
+    let key = "idempotency-key: k\r\n";
+    for steps in [&PAIRS[1], &PAIRS[3]] {
+        let first =
+            run_client(&any_path::open("lost-ack", |options| options.expect = NonZeroU32::new(1)), steps, key, 2);
+        let fix = json!(first)["advice"]["fix"].to_string();
+        let route = fix.split('`').nth(3).expect("a second route");
+
+        let lab =
+            any_path::open("lost-ack", |options| options.any_path_writes = vec![route.parse().expect("a pattern")]);
+        let summary = run_client(&lab, steps, key, 2);
+
+        assert_eq!((summary.result.attempts, summary.failure(None)), (2, None), "{route}");
+    }
+}
+
+#[test]
+fn the_request_that_may_start_a_job_gets_a_run_of_its_own_beside_other_writes() {
+    let steps = [("/jobs", "", r#"{"item":"book"}"#), ("/wait", "", "{}"), ("/mails", "", r#"{"to":"ann"}"#)];
+    let service = Counted::open("none", Options::default(), |request, rows| {
+        if request.line != "POST /jobs" {
+            rows.push(String::new());
+        }
+        (200, json!({ "jobId": 7 + usize::from(request.line == "POST /mails") }))
+    });
+
+    let fault_free = run_client(&service.lab, &steps, "", 1);
+
+    let names: Vec<_> = fault_free.writes_to_test().expect("a few writes").iter().map(|write| write.name()).collect();
+    assert_eq!(names, ["POST /jobs", "POST /wait", "POST /mails"]);
+}
+
+#[test]
+fn an_id_without_a_digit_becomes_a_wildcard_if_the_service_returned_it() {
+    let service = Counted::open("none", Options::default(), |request, rows| {
+        rows.push(String::new());
+        (201, json!({ "id": if request.line == "POST /cart" { "cafe" } else { "beef" } }))
+    });
+
+    let fault_free = run_client(&service.lab, &[("/cart", "", r#"{"item":"book"}"#), ("/pay/cafe", "", "{}")], "", 1);
+
+    assert_eq!(fault_free.writes_to_test().expect("a few writes")[1].name(), "POST /pay/*");
 }
 
 #[test]

@@ -6,10 +6,13 @@ mod service;
 mod side_requests;
 
 use std::collections::BTreeSet;
+use std::convert::Infallible;
 use std::num::NonZeroU32;
 use std::sync::atomic::AtomicUsize;
 
 use retryscope::trace::Report;
+use retryscope_tools::lab::engine::Write;
+use retryscope_tools::lab::summary::test_each_write;
 
 use self::case::{Case, Change, Defect, Habit, Intent, KeyPolicy, Sides, Worker};
 use self::service::Service;
@@ -43,23 +46,42 @@ impl Comparison {
 
     /// Runs the case, after a run without a fault if its expectation comes from one.
     fn with_fault_free_run(case: &Case) -> Self {
-        let fault_free =
-            (case.intent == Intent::FaultFreeRun).then(|| Self::of(&Case { fault: "none", ..*case }, None));
+        let fault_free = (case.intent == Intent::FaultFreeRun).then(|| Self::of(&Case { fault: "none", ..*case }));
         match fault_free {
             // The table fails with this run, so it is the one to check.
             Some(first) if first.summary.result.verdict != Some(Verdict::ExactlyOnce) => {
                 Self { case: Case { intent: Intent::Inferred, ..first.case }, ..first }
             }
-            _ => Self::of(case, fault_free.map(|first| first.summary).as_ref()),
+            Some(first) => Self::of_each_write(case, &first.summary, None).pop().expect("a run"),
+            None => Self::of(case),
         }
     }
 
-    fn of(case: &Case, fault_free: Option<&RunSummary>) -> Self {
-        Self::with_report(case, fault_free, None)
+    /// The runs that `lab --faults` gives a fault after a fault-free run. Only the last can be its failure.
+    fn of_each_write(case: &Case, fault_free: &RunSummary, report: Option<Report>) -> Vec<Self> {
+        let is_aimed = Setup { when: case.schedule, ..setup(case.fault) }.has_aimed_fault();
+        let writes = if is_aimed { fault_free.writes_to_test().expect("a few writes") } else { &[] };
+
+        let mut runs = Vec::new();
+        let Ok(_) = test_each_write(writes, |run| {
+            if run.is_repeat {
+                runs.pop();
+            }
+            let comparison = Self::with_report(case, Some(fault_free), Some(run.write), report);
+            Ok::<_, Infallible>(runs.push_mut(comparison).summary.clone())
+        });
+        if runs.is_empty() {
+            runs.push(Self::with_report(case, Some(fault_free), None, report));
+        }
+        runs
+    }
+
+    fn of(case: &Case) -> Self {
+        Self::with_report(case, None, None, None)
     }
 
     /// With a report, the run is judged by `--at-most-once`.
-    fn with_report(case: &Case, fault_free: Option<&RunSummary>, report: Option<Report>) -> Self {
+    fn with_report(case: &Case, fault_free: Option<&RunSummary>, aim: Option<&Write>, report: Option<Report>) -> Self {
         let service = Arc::new(Service::new(case));
         let handler = Arc::clone(&service);
         let server = serve(move |request, stream| handler.handle(request, stream));
@@ -85,6 +107,9 @@ impl Comparison {
         );
         if let Some(fault_free) = fault_free {
             lab.engine.compare_with(fault_free);
+        }
+        if let Some(write) = aim {
+            lab.engine.aim_at(write);
         }
         client::run(case, &lab, &service);
         if let Some(report) = report {
@@ -132,7 +157,7 @@ impl Comparison {
         } else {
             return false;
         };
-        let second = Self::of(&advised, None);
+        let second = Self::of(&advised);
         second.summary.result.verdict.is_some() && second.violation().is_none()
     }
 
@@ -261,11 +286,11 @@ fn at_most_once_never_passes_a_duplicate_or_a_false_report() {
     let passes = AtomicUsize::new(0);
     in_parallel([Report::Completed, Report::Failed, Report::UnknownEscalate], |report| {
         for case in seeds(effort::count(cases)).map(Case::generate) {
-            let fault_free = Comparison::with_report(&Case { fault: "none", ..case }, None, Some(Report::Completed));
+            let fault_free =
+                Comparison::with_report(&Case { fault: "none", ..case }, None, None, Some(Report::Completed));
             // The run must not pass even if the run without a fault has already failed the table.
-            let Comparison { effects, summary, .. } =
-                Comparison::with_report(&case, Some(&fault_free.summary), Some(report));
-            if summary.failure(None).is_none() {
+            let runs = Comparison::of_each_write(&case, &fault_free.summary, Some(report));
+            for Comparison { effects, summary, .. } in runs.iter().filter(|run| run.summary.failure(None).is_none()) {
                 let counts: Vec<usize> = effects.iter().map(|effects| *effects as usize).collect();
                 assert!(keeps_promise(&counts, Some(report)), "{effects:?}, {case:?}\n{}", summary.text(None));
                 passes.fetch_add(1, Ordering::Relaxed);
@@ -299,12 +324,12 @@ fn a_search_beside_a_running_copy_is_right_or_settled_by_the_advised_option() {
 fn a_rejected_retry_of_a_concurrent_task_is_right_or_names_the_option_that_settles_it() {
     let case = Case::generate(810_389);
     for _ in 0..effort::count(100) {
-        let plain = Comparison::of(&case, None);
+        let plain = Comparison::of(&case);
         let names_key = plain.summary.doubts.iter().any(|doubt| doubt.to_string().contains("Pass --key"));
         assert_eq!(plain.violation(), None, "{}", plain.summary.text(None));
         assert!(plain.summary.result.verdict.is_some() || names_key, "{}", plain.summary.text(None));
 
-        let named = Comparison::of(&Case { key_option: Some("order"), ..case }, None);
+        let named = Comparison::of(&Case { key_option: Some("order"), ..case });
         assert_eq!(named.violation(), None, "{}", named.summary.text(None));
         assert!(named.summary.result.verdict.is_some(), "{:?}\n{}", named.effects, named.summary.text(None));
     }
@@ -314,12 +339,12 @@ fn a_rejected_retry_of_a_concurrent_task_is_right_or_names_the_option_that_settl
 #[test]
 fn a_duplicate_does_not_make_up_for_the_rejected_task_that_it_overtook() {
     let case = Case { is_overtaken: true, ..Case::generate(810_389) };
-    let plain = Comparison::of(&case, None);
+    let plain = Comparison::of(&case);
     assert_eq!(plain.effects, [0, 2]);
     assert_eq!(plain.summary.result.verdict, None, "{}", plain.summary.text(None));
     assert_eq!(plain.summary.doubts, [Doubt::IdenticalTasks]);
 
-    let named = Comparison::of(&Case { key_option: Some("order"), ..case }, None);
+    let named = Comparison::of(&Case { key_option: Some("order"), ..case });
     assert_eq!(named.effects, [0, 2]);
     assert_eq!(named.summary.result.verdict, Some(Verdict::Missing), "{}", named.summary.text(None));
 }

@@ -261,7 +261,8 @@ fn a_stored_500_is_not_to_be_retried() {
         let policy = Policy { has_key: true, resends_after, ..Policy::default() };
         let options = ["--faults", "error-before,error-after", "--strict", "--contract"];
         let run = Run::of(&[&options[..], &["stripe-v1"]].concat(), &policy);
-        run.expect(1, "Failed under error-before, error-after Usual cause: The service stored the 500");
+        run.expect(1, "Failed under error-before, error-after; fault injected into POST /charges Usual cause:");
+        run.expect(1, "Usual cause: The service stored the 500");
         run.expect(1, "More retries cannot help");
         // The advice works: the same client passes once it reports unknown.
         let advised = Policy { last_line: Some("unknown".to_owned()), ..policy.clone() };

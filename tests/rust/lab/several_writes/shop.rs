@@ -1,4 +1,4 @@
-//! A correct service with several kinds of write, which keeps its own record of each step of its client.
+//! A correct service with several kinds of write, over HTTP and MCP. It keeps its own record of each step of its client.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};
@@ -17,9 +17,9 @@ pub(super) struct StepRecord {
 struct Records {
     rows: usize,
     row_by_key: HashMap<String, usize>,
-    /// The client's latest run.
+    /// The ID of the client's latest run.
     run: String,
-    steps_of_run: BTreeMap<usize, StepRecord>,
+    steps_by_run: Vec<BTreeMap<usize, StepRecord>>,
 }
 
 pub(super) struct Shop {
@@ -33,7 +33,7 @@ impl Shop {
         let shared = Arc::clone(&records);
         let server = serve(move |request, stream| {
             let (status, body) = shared.lock().expect("no panic").handle(request);
-            respond(stream, status, "", body.to_string());
+            respond(stream, status, "content-type: application/json\r\n", body.to_string());
         });
         Self { server, records }
     }
@@ -43,12 +43,16 @@ impl Shop {
     }
 
     pub(super) fn is_counted(route: &str) -> bool {
-        matches!(route, "POST /orders" | "POST /payments" | "PATCH /credits/7")
+        !matches!(route, "POST /login" | "POST /search" | "POST /logs" | "PATCH /profile" | "PUT /profile")
     }
 
-    pub(super) fn last_run(&self, step_count: usize) -> Vec<StepRecord> {
+    /// The record of each step, for each run that reached the shop.
+    pub(super) fn runs(&self, step_count: usize) -> Vec<Vec<StepRecord>> {
         let records = self.records.lock().expect("no panic");
-        (0..step_count).map(|step| records.steps_of_run.get(&step).copied().unwrap_or_default()).collect()
+        let of_run = |steps: &BTreeMap<usize, StepRecord>| {
+            (0..step_count).map(|step| steps.get(&step).copied().unwrap_or_default()).collect()
+        };
+        records.steps_by_run.iter().map(of_run).collect()
     }
 }
 
@@ -57,29 +61,42 @@ impl Records {
         if request.line == "GET /count" {
             return (200, self.rows.into());
         }
+        if request.line != "POST /mcp" {
+            return self.carry_out_step(request, request.headers.get("idempotency-key").map(String::as_str));
+        }
 
+        let call: Value = serde_json::from_slice(&request.body).expect("JSON");
+        let (_, body) = self.carry_out_step(request, call["params"]["arguments"]["idempotencyKey"].as_str());
+        let result = json!({ "content": [{ "type": "text", "text": "done" }], "structuredContent": body });
+        (200, json!({ "jsonrpc": "2.0", "id": call["id"], "result": result }))
+    }
+
+    fn carry_out_step(&mut self, request: &Request, key: Option<&str>) -> (u16, Value) {
         let (run, step) = request.headers["x-step"].split_once('/').expect("a run and a step");
         if self.run != run {
             run.clone_into(&mut self.run);
-            self.steps_of_run.clear();
+            self.steps_by_run.push(BTreeMap::new());
         }
-        let record = self.steps_of_run.entry(step.parse().expect("a number")).or_default();
+        let steps = self.steps_by_run.last_mut().expect("a run");
+        let record = steps.entry(step.parse().expect("a number")).or_default();
         record.deliveries += 1;
 
-        if request.headers["authorization"] != "Bearer valid" {
+        if request.headers["authorization"] != "Bearer valid" || request.headers.contains_key("x-challenge") {
             return (401, json!({ "error": "expired token" }));
         }
-        if !Shop::is_counted(&request.line) {
-            return (200, if request.line.starts_with("PATCH") { json!({ "id": 0 }) } else { json!({ "ok": true }) });
+        match request.headers["x-route"].as_str() {
+            "POST /logs" => return (202, json!({})),
+            "PATCH /profile" | "PUT /profile" => return (200, json!({ "id": 0 })),
+            route if !Shop::is_counted(route) => return (200, json!({ "ok": true })),
+            _ => {}
         }
-        let key = request.headers.get("idempotency-key");
         if let Some(row) = key.and_then(|key| self.row_by_key.get(key)) {
             return (201, json!({ "id": row }));
         }
 
         record.effects += 1;
         self.rows += 1;
-        self.row_by_key.extend(key.map(|key| (key.clone(), self.rows)));
+        self.row_by_key.extend(key.map(|key| (key.to_owned(), self.rows)));
         (201, json!({ "id": self.rows }))
     }
 }

@@ -100,7 +100,16 @@ impl LabOptions {
         options.at_most_once = self.at_most_once;
         options.https = self.https;
         options.error_body = self.error_body.as_deref().map(text_or_file).transpose()?;
-        options.has_match_option = !self.patterns.is_empty();
+        options.typed_patterns.clone_from(&self.patterns);
+        options.listed_faults.clone_from(&self.faults);
+        if let Some(fault) = &self.fault {
+            options.listed_faults.push(fault.name.to_string());
+            options.single_run_options.push("--fault");
+        }
+        if self.out.is_some() {
+            options.single_run_options.push("--out");
+        }
+        options.is_mcp_stdio = self.mcp_stdio;
         options.copies_in_all_faults = self.copies_in_all_faults();
 
         // `keyed` is the default contract, but typing it makes a difference: only then does the mock of `--any-path`
@@ -126,13 +135,13 @@ impl LabOptions {
         Ok(Some(Upstream { address, match_patterns: write_patterns, count, key: self.key.clone() }))
     }
 
-    /// The patterns of `--match`, or their default. Many a PATCH only sets a value, and is safe to repeat. Only a count
-    /// can tell those from one that adds something.
+    /// The patterns of `--match`, or their default. Many a PUT or PATCH only sets a value, and is safe to repeat. Only a
+    /// count can tell those from one that adds something.
     fn write_patterns(&self) -> Vec<String> {
         if !self.patterns.is_empty() {
             self.patterns.clone()
         } else if self.count.is_some() || self.count_command.is_some() || self.mcp.settings().count_tool.is_some() {
-            vec!["POST /*".to_owned(), "PATCH /*".to_owned()]
+            ["POST /*", "PUT /*", "PATCH /*"].map(str::to_owned).into()
         } else {
             vec!["POST /*".to_owned()]
         }

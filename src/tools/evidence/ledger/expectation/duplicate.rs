@@ -11,6 +11,7 @@
 //! | `--expect 1`, and no count | Two tasks succeeded, but both got order 1 | No: the second effect is not proven |
 //! | `--expect 2` | Two books under one idempotency key | Yes: one key is one operation |
 //! | `--expect 2` | Two books, and an order for a lamp had no effect | Yes: a book has taken the lamp's place |
+//! | `--expect 2` | A book and its retry, and a lamp's order was replayed from an earlier run | Yes, likewise |
 //! | `--expect 2` | Two books without a key, and nothing else was ordered | No |
 //! | `--expect 3` | Two books without a key | No: the run is reported for the effect that it lacks |
 
@@ -75,7 +76,11 @@ impl Judge<'_> {
     /// If nothing else was ordered, both books are taken as intended. But if an order for a lamp had no effect, the
     /// client wanted a book and a lamp, and the second book is a duplicate.
     fn duplicate_replaced_other_operation(&self) -> bool {
-        self.has_credible_duplicate() && self.has_operation_without_effect()
+        if !self.has_credible_duplicate() {
+            return false;
+        }
+        let has_replayed_operation = self.ledger.task_indices().any(|task| self.may_be_replayed_from_earlier_run(task));
+        self.has_operation_without_effect() || (has_replayed_operation && self.has_task_that_wrote_twice())
     }
 
     /// If the count rose while two tasks were running, the lab has guessed which one caused the effect. Such a guess is

@@ -34,6 +34,7 @@ fn action_in_fields(fields: &Value) -> Option<&str> {
     if fields.get("Version").is_some() { fields["Action"].as_str() } else { None }
 }
 
-pub(super) fn action_in_header(headers: &HeaderMap) -> Option<&str> {
+/// The action of an AWS or SOAP request, if a header names it.
+pub(crate) fn action_in_header(headers: &HeaderMap) -> Option<&str> {
     ["x-amz-target", "soapaction"].into_iter().find_map(|name| headers.get(name)?.to_str().ok())
 }

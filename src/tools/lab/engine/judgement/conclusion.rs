@@ -36,7 +36,7 @@ impl EngineState {
         // The closure runs after the last delayed request has landed, and just before the trace ends. It stores the
         // facts, so that every later judgement of this run uses the same ones.
         self.simulator.finish_with(simulate_until, |simulator| {
-            let facts = ledger_state.facts(simulator, &self.current_run.http_requests, &self.setup, options);
+            let facts = ledger_state.facts(simulator, &self.current_run, &self.setup, options);
             facts.write_to_trace(&self.current_run.http_requests, simulator);
             ledger_state.final_facts = Some(facts);
         });

@@ -16,6 +16,7 @@ use crate::lab::engine::attempts::RecentAttempts;
 use crate::lab::engine::diagnostics::Diagnostics;
 use crate::lab::engine::key::KeyPlaces;
 use crate::lab::engine::masking::Secrets;
+use crate::lab::engine::route::Route;
 use crate::lab::engine::unmatched::UnmatchedRequests;
 use crate::lab::engine::upstream::StartedDelivery;
 use crate::lab::engine::{Baseline, CertificateDistrust, Dispatch, InvalidRequests, LookupResponse};
@@ -69,6 +70,9 @@ pub(in crate::lab::engine) struct RunState {
     // For explaining the result in the report.
     /// The recent HTTP requests, with which each retry is compared.
     pub http_requests: RecentAttempts,
+    /// The route by which charges reached the mock payment API, from each call on at which it changed. These calls count
+    /// from 0.
+    pub mock_routes: BTreeMap<usize, Route>,
     /// Whether the report "failed" comes only from the client's exit status.
     pub has_failed_by_exit_status: bool,
     /// Whether the client has called an MCP tool.

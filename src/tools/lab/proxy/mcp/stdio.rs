@@ -178,7 +178,11 @@ impl StdioProxy {
         if self.tool_patterns.is_empty() {
             return !self.interceptor.is_read_only(tool);
         }
-        self.tool_patterns.iter().any(|pattern| matches_pattern(pattern, tool))
+        let selecting: Vec<_> = self.tool_patterns.iter().filter(|pattern| matches_pattern(pattern, tool)).collect();
+        for pattern in &selecting {
+            self.interceptor.engine.record_used_pattern(pattern);
+        }
+        !selecting.is_empty()
     }
 
     async fn intercept(self: Arc<Self>, request: Arc<Message>) {

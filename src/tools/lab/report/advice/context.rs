@@ -10,7 +10,8 @@ use crate::evidence::Source;
 use crate::lab::config::options::Options;
 use crate::lab::engine::key::{KeyPlace, Protocol, VendorRule};
 use crate::lab::engine::{
-    AtMostOnceViolation, Engine, Judgement, LossMode, RepeatedEffect, RetryDifference, TestShortfall, is_mock,
+    AtMostOnceViolation, Engine, Judgement, LossMode, RepeatedEffect, RetryDifference, SeparateRun, TestShortfall,
+    is_mock,
 };
 use crate::lab::report::problem::Problem;
 use crate::lab::report::result::{KeyUse, LabResult};
@@ -75,10 +76,16 @@ pub(in crate::lab::report) struct AdviceContext<'a> {
     pub(super) has_vendor_contract: bool,
     /// Whether the lab has seen the client without a fault.
     pub(super) has_fault_free_run: bool,
+    /// Whether that run had only one kind of write.
+    pub(super) has_one_kind_of_write: bool,
     /// Whether a fault was planned for this run.
     pub(super) has_fault: bool,
     /// The first few routes that the lab took for writes.
     pub(super) routes: Vec<String>,
+    /// How `--match` can test each write alone.
+    pub(super) separate_runs: Vec<SeparateRun>,
+    /// The name of a write that got no fault, although it should have.
+    untested_write: Option<String>,
     /// Whether a retry had other values than its first attempt, such as a new time of sending.
     pub(super) has_changed_retry: bool,
     pub(super) pinning: Pinning,
@@ -129,8 +136,11 @@ impl<'a> AdviceContext<'a> {
             loss_mode: setup.lost,
             has_vendor_contract: VendorRule::for_contract(&setup.scenario.contract).is_some(),
             has_fault_free_run: engine.has_baseline(),
+            has_one_kind_of_write: engine.has_one_kind_of_write(),
             has_fault: !setup.scenario.fault.plan.is_empty(),
             routes: judgement.side_requests.routes.clone(),
+            separate_runs: judgement.separate_runs.clone(),
+            untested_write: judgement.untested_write.as_ref().map(|write| write.name.clone()),
             has_changed_retry: matches!(judgement.retry_difference, Some(RetryDifference::Changed(_))),
             pinning: Pinning::of(judgement, result),
             has_reported_unknown: matches!(report, Some((_, Report::UnknownEscalate))),
@@ -164,6 +174,11 @@ impl<'a> AdviceContext<'a> {
             (Problem::Shortfall(TestShortfall::FaultHitUnauthorizedWrite { status, .. }), _) => {
                 format!("The service rejected it with {status}.")
             }
+            (
+                Problem::WriteSkipped
+                | Problem::Shortfall(TestShortfall::OtherKindUntested | TestShortfall::AimedWriteMissed),
+                _,
+            ) => self.untested_write.as_ref().map_or_default(|write| format!("No fault tested {write}.")),
             (Problem::GuessedRoute, _) if self.verdict == Some(Verdict::Duplicate) => {
                 "The count proves the duplicate, but does not show its cause.".to_owned()
             }

@@ -60,7 +60,7 @@ impl AdviceContext<'_> {
 
     /// For a run in which the count seems to have missed a write.
     pub(super) const fn complete_count_hint(&self) -> &'static str {
-        match (self.options.has_match_option, self.options.settle) {
+        match (self.options.has_match_option(), self.options.settle) {
             (false, None) => "Count all rows, exclude other requests with --match, or pass --settle TIME.",
             (false, Some(_)) => "Count all rows, exclude other requests with --match, or raise --settle.",
             (true, None) => "Count all rows, narrow --match, or pass --settle TIME.",

@@ -19,7 +19,7 @@ impl AdviceContext<'_> {
         if matches!(self.service, ServiceKind::PaymentMock) {
             return "";
         }
-        if self.options.has_match_option {
+        if self.options.has_match_option() {
             "Check --match."
         } else {
             "If the write is not a POST, select it with --match."
@@ -45,7 +45,7 @@ impl AdviceContext<'_> {
 
     /// For a client that gave up. A request that never reached the service may just as well have been a login.
     pub(super) fn lost_side_request_hint(&self) -> &'static str {
-        let can_count_tell = self.is_counted && !self.options.has_match_option && !self.has_custom_fault_schedule;
+        let can_count_tell = self.is_counted && !self.options.has_match_option() && !self.has_custom_fault_schedule;
         if can_count_tell && !self.fault_free_run_hint().is_empty() {
             "If the failed request is a login or a query, use --faults and include none, so that the fault skips it."
         } else {
@@ -65,7 +65,7 @@ impl AdviceContext<'_> {
     }
 
     fn narrow_match_hint(&self) -> String {
-        let step = if self.options.has_match_option {
+        let step = if self.options.has_match_option() {
             "Narrow --match to the write, by its path or by text in its body."
         } else {
             "Select the write with --match."
@@ -75,7 +75,7 @@ impl AdviceContext<'_> {
         }
 
         // Between backticks, a route stays text in a Markdown report.
-        let routes: Vec<_> = self.routes.iter().map(|route| format!("`{}`", route.replace('`', "%60"))).collect();
+        let routes: Vec<_> = self.routes.iter().map(|route| format!("`{route}`")).collect();
         format!("{step} The client's routes include {}.", routes.join(", "))
     }
 
@@ -85,7 +85,7 @@ impl AdviceContext<'_> {
         if self.has_fault_free_run {
             // That run has not helped, so only `--match` is left.
             self.narrow_match_hint()
-        } else if self.options.has_match_option {
+        } else if self.options.has_match_option() {
             INCLUDE_NONE.to_owned()
         } else {
             format!("{INCLUDE_NONE} Or select the write with --match.")
@@ -105,7 +105,7 @@ impl AdviceContext<'_> {
 
     /// For a run that ended before the request that was to get the fault.
     pub(super) const fn inject_sooner_hint(&self) -> &'static str {
-        if self.options.has_match_option {
+        if self.options.has_match_option() {
             "Lower --every or the scenario's call number, raise --probability, or check that --match fits the write."
         } else {
             "Lower --every or the scenario's call number, raise --probability, or select the write with --match."

@@ -11,9 +11,9 @@ use retryscope_core::trace::{Refusal, Verdict};
 
 use super::Problem;
 use super::missing_effect::has_stored_error;
-use crate::evidence::Doubt;
+use crate::evidence::{Doubt, Source};
 use crate::lab::config::options::Options;
-use crate::lab::engine::{AtMostOnceViolation, Judgement, RetryDifference, TestShortfall};
+use crate::lab::engine::{AtMostOnceViolation, Judgement, RetryDifference, TestShortfall, UntestedWrite};
 use crate::lab::report::result::{KeyUse, LabResult};
 use crate::lab::report::summary::RunSummary;
 
@@ -35,6 +35,28 @@ impl Problem {
             .or_else(|| Self::of_untested_write(summary, judgement, options))
             .or_else(|| Self::of_outcome(summary, judgement, simulator, options))
             .map(|problem| problem.side_request_behind(judgement).unwrap_or(problem))
+            .map(|problem| if problem.is_due_to_write_sent_once(judgement) { Self::SendsOneWriteOnce } else { problem })
+    }
+
+    /// For a run that nothing else fails.
+    pub(in crate::lab::report) fn of_write_without_fault(write: &UntestedWrite, judgement: &Judgement) -> Self {
+        let problem = Self::Shortfall(write.shortfall);
+        problem.side_request_behind(judgement).unwrap_or(problem)
+    }
+
+    /// The usual advice for a client that gives up is `--at-most-once`. With several writes, that option then needs an
+    /// operation ID in each of them, which the write without a key may not have.
+    fn is_due_to_write_sent_once(self, judgement: &Judgement) -> bool {
+        let runs = &judgement.separate_runs;
+        let has_both_sorts = runs.iter().any(|run| run.has_key) && runs.iter().any(|run| !run.has_key);
+        if !has_both_sorts || judgement.assessment.effects != Source::Observed {
+            return false;
+        }
+        match self {
+            Self::GaveUp | Self::GaveUpWithoutKey => judgement.is_aimed_at_keyless_write,
+            Self::AtMostOnceViolation(AtMostOnceViolation::IndistinguishableTasks) => true,
+            _ => false,
+        }
     }
 
     /// In front of a real service, the lab is a proxy, and can itself disturb the run.
@@ -206,6 +228,10 @@ impl Problem {
         if let Some(shortfall) = judgement.shortfall {
             return Some(Self::Shortfall(shortfall));
         }
+        // Leaving out `--strict` would only reveal this shortfall.
+        if let Some(write) = &judgement.untested_write {
+            return Some(Self::Shortfall(write.shortfall));
+        }
         if summary.untested_tasks.is_empty() { None } else { Some(Self::UntestedTask) }
     }
 }
@@ -222,7 +248,7 @@ const fn has_fault_missed_write(judgement: &Judgement) -> bool {
         Some(
             TestShortfall::FaultMissedWrite { .. }
                 | TestShortfall::FaultMissedRoute
-                | TestShortfall::OnlyPatchesSent
+                | TestShortfall::OnlyUpdatesSent
                 | TestShortfall::FaultHitUnauthorizedWrite { .. }
                 | TestShortfall::WriteNotIdentified
         )

@@ -11,7 +11,7 @@ impl Problem {
     /// The problem to report instead of this one, if there is any.
     pub(super) fn side_request_behind(self, judgement: &Judgement) -> Option<Self> {
         let Judgement { assessment, side_requests, .. } = judgement;
-        let has_guessed_route = assessment.side_requests.has_guessed_route;
+        let has_guessed_route = assessment.side_requests.has_guessed_route || side_requests.may_be_aimed_at;
         let knows_intent = matches!(judgement.expectation, Some(Expectation::Stated(_) | Expectation::FaultFree(_)));
 
         let is_suspect = match self {
@@ -41,6 +41,12 @@ impl Problem {
             Self::Shortfall(TestShortfall::FaultHitUnauthorizedWrite { was_held_back: false, .. })
             | Self::AtMostOnceViolation(AtMostOnceViolation::IndistinguishableTasks)
             | Self::CountStuckAtPageSize => has_guessed_route,
+            // A client need not retry a log line, nor send as many in each run.
+            Self::GaveUp
+            | Self::GaveUpWithoutKey
+            | Self::WriteSkipped
+            | Self::Shortfall(TestShortfall::AimedWriteMissed) => side_requests.may_be_aimed_at,
+            Self::Shortfall(TestShortfall::OtherKindUntested) => has_guessed_route,
             _ => false,
         };
 

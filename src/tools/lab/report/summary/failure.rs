@@ -85,7 +85,8 @@ impl RunSummary {
             return self.untested_write_failure();
         }
         // `--at-most-once` excuses a missing effect, unless the scenario file expects a particular outcome.
-        let has_passed_until_shortfall = matches!(self.shortfall, Some(TestShortfall::KeylessWriteUntested { .. }));
+        let has_passed_until_shortfall =
+            matches!(self.shortfall, Some(TestShortfall::OtherKindUntested | TestShortfall::AimedWriteMissed));
         let is_missing_effect_excused =
             scenario_expect.is_none() && (self.passes_at_most_once == Some(true) || has_passed_until_shortfall);
         if is_missing_effect_excused { None } else { self.result.failure(scenario_expect) }
@@ -95,9 +96,8 @@ impl RunSummary {
         self.shortfall.filter(|shortfall| matches!(shortfall, TestShortfall::Certificate(_))).map(TestShortfall::reason)
     }
 
-    fn untested_write_failure(&self) -> Option<String> {
-        let shortfall = self.shortfall?;
-        shortfall.may_leave_write_untested().then(|| shortfall.reason())
+    pub(super) fn untested_write_failure(&self) -> Option<String> {
+        if self.write_may_be_untested() { self.shortfall_reason.clone() } else { None }
     }
 
     pub(in crate::lab) fn is_duplicate(&self) -> bool {

@@ -28,8 +28,8 @@ const PROVISIONAL_PASS_NOTE: &str = "The client did not report completed, and it
 impl Engine {
     /// Prepares the current run from a fault-free run. Call this before the first request.
     ///
-    /// The fault is aimed at each kind of request that had an effect in `fault_free`. If `fault_free` passed, the
-    /// current run must also have the same number of effects, unless the user has stated a number with `--expect`.
+    /// If `fault_free` passed, the current run must have the same number of effects, unless the user has stated a number
+    /// with `--expect`. [`Engine::aim_at`] then chooses the write that gets the fault.
     pub fn compare_with(&self, fault_free: &RunSummary) {
         // If the client is a test suite, it resets the lab between tests. `fault_free` then covers only the last test,
         // and says nothing about the next test.
@@ -94,6 +94,7 @@ impl RunSummary {
 
         // The client does not work at all, so the fault has tested nothing. Prefer the advice of the fault-free run,
         // since that is the run which the user must fix first.
-        self.fail_as_untested(TestShortfall::FailsWithoutFault, fault_free.advice.clone().unwrap_or(fallback_advice));
+        let shortfall = TestShortfall::FailsWithoutFault;
+        self.fail_as_untested(shortfall, shortfall.reason(), fault_free.advice.clone().unwrap_or(fallback_advice));
     }
 }

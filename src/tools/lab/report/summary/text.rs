@@ -17,7 +17,7 @@ impl RunSummary {
     /// The whole summary. It has these parts, if they apply:
     ///
     /// 1. The result of the test suite that drives the lab.
-    /// 2. The evidence.
+    /// 2. The evidence, and the writes that got the fault.
     /// 3. Facts about the requests, such as where the idempotency key was.
     /// 4. A failure under `--strict`.
     /// 5. The result of the run.
@@ -36,6 +36,7 @@ impl RunSummary {
     pub(in crate::lab::report) fn text_without_coverage(&self, scenario_expect: Option<&Expect>) -> String {
         let mut text = self.suite.as_ref().map_or_default(SuiteResult::line);
         text.extend(self.evidence_text().map(|evidence| format!("Evidence: {evidence}.\n")));
+        text.extend(self.faulted_writes_text().map(|writes| format!("Fault injected into: {writes}.\n")));
         text.extend(self.request_facts.lines().map(|line| line + ".\n"));
         text.extend(self.strict_failure().map(|failure| format!("Failed {failure}.\n")));
         text + &self.result.line() + &self.advice_text(scenario_expect)
@@ -67,6 +68,11 @@ impl RunSummary {
         let has_at_most_once_option = self.passes_at_most_once.is_some();
         let rule = if has_at_most_once_option { ", judged by --at-most-once" } else { "" };
         Some(format!("{expectation_basis}, effects {effects}{rule}"))
+    }
+
+    /// The names of the writes that got the fault. `None` if none did.
+    pub fn faulted_writes_text(&self) -> Option<String> {
+        if self.faulted_writes.is_empty() { None } else { Some(self.faulted_writes.join(", ")) }
     }
 
     /// The status that the client reported, shortened for a table's cell.

@@ -50,6 +50,19 @@ Executed more than once: 1 of 2
     assert!(code == Some(0) && output.contains(text), "{output}");
 }
 
+#[test]
+fn the_report_names_the_faulted_tool_and_a_pattern_that_selected_none() {
+    let dir = TempDir::new("patterns");
+    let mut lab = start_proxy(&dir, &["--fault", "error-after", "--match", "create_*", "--match", "refund"], &[]);
+
+    lab.request("tools/call", &acme());
+
+    let (_, output) = lab.end();
+    assert!(output.contains("Fault injected into: create_charge.\n"), "{output}");
+    assert_eq!(output.matches("selected no request").count(), 1, "{output}");
+    assert!(output.contains(r#"--match "refund" selected no request"#), "{output}");
+}
+
 /// The record and the final report agree.
 #[test]
 fn different_arguments_are_different_tasks() {

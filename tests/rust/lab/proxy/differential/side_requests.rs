@@ -6,13 +6,14 @@ use super::*;
 const CASES: u64 = 200;
 const QUICK_CASES: u64 = 4;
 
-/// The runs of one `lab` command. The last has the case's fault.
+/// The runs of one `lab` command.
 fn runs_of(case: &Case) -> Vec<Comparison> {
-    let mut runs = Vec::new();
-    if case.sides.has_fault_free_run {
-        runs.push(Comparison::of(&Case { fault: "none", ..*case }, None));
+    if !case.sides.has_fault_free_run {
+        return vec![Comparison::of(case)];
     }
-    runs.push(Comparison::of(case, runs.first().map(|run| &run.summary)));
+    let fault_free = Comparison::of(&Case { fault: "none", ..*case });
+    let mut runs = Comparison::of_each_write(case, &fault_free.summary, None);
+    runs.insert(0, fault_free);
     runs
 }
 

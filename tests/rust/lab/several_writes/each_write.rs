@@ -1,0 +1,292 @@
+//! After a fault-free run, each write gets the fault in a run of its own.
+
+use super::*;
+
+#[test]
+fn the_first_and_the_last_write_of_each_kind_get_a_run_of_their_own() {
+    let [update, login, search] = [UPDATE, LOGIN, SEARCH].map(|step| step.or(AfterFailure::Stop));
+
+    let report = Test::new(&WITH_NONE, &[update, CREDIT, login, ORDER, search, ORDER, ORDER]).run();
+
+    report.assert_passes();
+    assert_eq!(
+        report.deliveries,
+        [[1, 1, 1, 1, 1, 1, 1], [1, 2, 1, 1, 1, 1, 1], [1, 1, 1, 2, 1, 1, 1], [1, 1, 1, 1, 1, 1, 2]]
+    );
+    assert_eq!(report.results.len(), 2);
+    assert_eq!(
+        report.result()["faultedWrites"],
+        json!(["PATCH /credits/*", "POST /orders (1 of 3)", "POST /orders (3 of 3)"])
+    );
+}
+
+#[test]
+fn only_the_middle_writes_of_a_kind_are_untouched_and_fail_strict() {
+    let strict = |steps| Test::new(&WITH_NONE, steps).with(&["--strict"]).run();
+
+    let with_middle = Test::new(&WITH_NONE, &[ORDER, ORDER, ORDER]).run();
+
+    assert_eq!(with_middle.text.matches("No fault touched").count(), 1, "{}", with_middle.text);
+    assert!(with_middle.warns("No fault touched 1 task: request 3 (POST /orders"), "{}", with_middle.text);
+    assert_eq!(strict(&[ORDER, ORDER, ORDER]).status, 1);
+    strict(&[ORDER, ORDER, PAYMENT]).assert_passes();
+}
+
+#[test]
+fn a_client_with_one_write_gets_no_further_run() {
+    for side_request in effort::sampled([LOG, LOGIN], 2) {
+        let report = Test::new(&WITH_NONE, &[side_request, ORDER]).run();
+
+        assert_eq!(report.starts, 2);
+        assert_eq!(report.deliveries[1][1], 2, "{}", report.text);
+    }
+}
+
+#[test]
+fn the_last_write_of_a_kind_is_found_by_every_service() {
+    let steps = [ORDER, ORDER, ORDER.with_key(Key::NewEachTime)];
+    let names = [
+        (Service::PaymentMock, "POST /charges (3 of 3)"),
+        (Service::Shop, "POST /orders (3 of 3)"),
+        (Service::AnyPathMock, "POST /orders (3 of 3)"),
+        (Service::McpShop, "orders (3 of 3)"),
+        (Service::McpMock, "create_charge (3 of 3)"),
+    ];
+    for (service, name) in effort::sampled(names, 3) {
+        Test::new(&WITH_NONE, &steps).on(service).run().assert_duplicate_in(name);
+    }
+}
+
+#[test]
+fn writes_with_and_without_a_key_are_different_kinds() {
+    Test::new(&WITH_NONE, &[ORDER, ORDER.keyless(), ORDER]).run().assert_duplicate_in("POST /orders (2 of 3)");
+}
+
+#[test]
+fn a_fault_stops_at_its_first_failing_run_and_the_progress_names_each_write() {
+    let report = Test::new(&["--faults", "none,lost-ack,lost-request"], &[PAYMENT.keyless(), ORDER]).run();
+
+    let progress: Vec<_> = report.progress.lines().filter(|line| line.contains(" of ")).collect();
+    assert_eq!(
+        progress,
+        [
+            "1 of 3: none",
+            "The client has 2 writes to test, each in a run of its own.",
+            "2 of 5: lost-ack on POST /payments",
+            "4 of 5: lost-request on POST /payments",
+            "5 of 5: lost-request on POST /orders",
+        ]
+    );
+    assert_eq!(report.results.len(), 3);
+}
+
+#[test]
+fn every_format_names_the_write_that_failed_or_the_writes_that_passed() {
+    for (format, failure, pass) in effort::sampled(
+        [
+            ("junit", "fault injected into POST /payments\"", "Fault injected into: POST /orders, POST /payments."),
+            (
+                "text",
+                "Failed under lost-ack; fault injected into POST /payments\n",
+                "Tested (lost-request): POST /orders, POST /payments\n",
+            ),
+            (
+                "markdown",
+                "Failed under lost-ack; fault injected into POST /payments:",
+                "Tested (lost-request): POST /orders, POST /payments\n",
+            ),
+        ],
+        2,
+    ) {
+        let options = ["--faults", "none,lost-ack,lost-request", "--format", format];
+
+        let report = Test::new(&options, &[ORDER, PAYMENT.keyless()]).run();
+
+        assert!(report.text.contains(failure), "{}", report.text);
+        assert!(report.text.contains(pass), "{}", report.text);
+    }
+}
+
+#[test]
+fn a_pass_is_its_first_run_with_the_warnings_of_all() {
+    let report = Test::new(&WITH_NONE, &[ORDER, SMS]).run();
+
+    report.assert_passes();
+    assert_eq!(report.result()["report"], "completed");
+    assert!(report.warns("The client never retried"), "{}", report.text);
+}
+
+#[test]
+fn each_fault_runs_once_if_the_fault_free_run_fails_or_the_fault_is_not_aimed() {
+    for options in [["--expect", "3"], ["--every", "2"]] {
+        assert_eq!(Test::new(&WITH_NONE, &[ORDER, PAYMENT]).with(&options).run().starts, 2, "{options:?}");
+    }
+}
+
+#[test]
+#[ignore = "waits for the time limit"]
+fn each_run_has_the_whole_time_limit() {
+    let report = Test::new(&WITH_NONE, &[ORDER, PAYMENT.or(AfterFailure::Hang)]).with(&["--for", "10s"]).run();
+
+    assert_eq!(report.result()["cutOff"], true, "{}", report.text);
+    assert!(report.result()["wallMs"].as_u64().expect("a time") >= 10_000);
+    assert_eq!(report.result()["faultedWrites"], json!(["POST /payments"]));
+}
+
+#[test]
+fn more_than_twenty_writes_are_refused_after_the_fault_free_run() {
+    let routes: Vec<String> = ('a'..='u').map(|letter| format!("POST /{letter}")).collect();
+    let steps: Vec<_> = routes.iter().map(|route| Step::new(route)).collect();
+    let test = Test::new(&WITH_NONE, &steps);
+
+    let report = test.run();
+
+    assert_eq!((report.status, report.starts), (2, 1));
+    let advice = r#"has 21 writes to test, and the limit is 20; select fewer of them, as with --match "POST /a""#;
+    assert!(report.progress.contains(advice), "{}", report.progress);
+    test.with(&["--match", "POST /a"]).run().assert_passes();
+    if effort::is_thorough() {
+        assert_eq!(Test::new(&WITH_NONE, &steps[1..]).run().starts, 21);
+    }
+}
+
+#[test]
+fn the_rivals_for_a_guessed_route_are_tested_too() {
+    // The log line's 202 makes the lab credit it with the first effect.
+    let report = Test::new(&WITH_NONE, &[LOG, ORDER.with_key(Key::NewEachTime), PAYMENT]).run();
+
+    assert_eq!(report.status, 1, "{}", report.text);
+    assert_eq!(report.effects.last().expect("a run"), &[0, 2, 1]);
+    assert_eq!(report.result()["faultedWrites"], json!(["POST /orders"]));
+}
+
+#[test]
+fn a_request_of_a_new_kind_stands_in_if_it_has_the_route_or_the_fields() {
+    let pay = |route| Step::new(route).with_field("amount");
+    let variants = [[pay("POST /carts/abc/pay"), pay("POST /carts/xyz/pay")], [PAYMENT, PAYMENT.with_field("coupon")]];
+    for [fault_free, later] in effort::sampled(variants, 2) {
+        let run = |later| Test::varying(&WITH_NONE, &[&[ORDER, fault_free], &[ORDER, later]]).with(&["--strict"]).run();
+
+        run(later).assert_passes();
+        assert_eq!(run(later.with_key(Key::NewEachTime)).result()["verdict"], "duplicate");
+    }
+}
+
+#[test]
+fn the_stand_in_of_one_write_does_not_take_the_fault_of_another() {
+    let step = |route| Step::new(route).with_field("amount");
+    let fault_free = [step("POST /carts/abc/pay"), step("POST /carts/abc/refund")];
+    let later = [step("POST /carts/xyz/pay"), step("POST /carts/xyz/refund").with_key(Key::NewEachTime)];
+
+    Test::varying(&WITH_NONE, &[&fault_free, &later]).run().assert_duplicate_in("POST /carts/*/refund");
+}
+
+#[test]
+fn a_known_kind_does_not_stand_in() {
+    let [order, payment] = [ORDER, PAYMENT].map(|step| step.with_field("amount"));
+
+    let report = Test::varying(&WITH_NONE, &[&[order, payment], &[payment, order]]).run();
+
+    report.assert_passes();
+    assert_eq!(report.deliveries, [[1, 1], [1, 2], [2, 1]]);
+}
+
+#[test]
+fn a_write_that_came_at_another_position_is_aimed_at_once_more() {
+    for token in effort::sampled([Token::Expired, Token::Challenged], 2) {
+        let [plain, with_401] = [[ORDER, PAYMENT], [ORDER, PAYMENT.with_token(token)]];
+        for runs in [[&with_401[..], &plain], [&plain, &with_401]] {
+            let report = Test::varying(&WITH_NONE, &runs).run();
+
+            report.assert_passes();
+            assert_eq!(report.starts, 4, "{}", report.progress);
+            assert!(report.progress.contains("3 of 3: lost-ack on POST /payments, again"), "{}", report.progress);
+        }
+    }
+}
+
+#[test]
+fn a_fault_on_the_neighbour_of_a_moved_write_does_not_test_that_write() {
+    let guilty = ORDER.with_key(Key::NewEachTime);
+    let with_401 = [guilty.with_token(Token::Expired), ORDER, ORDER];
+    Test::varying(&WITH_NONE, &[&with_401, &[guilty, ORDER, ORDER]]).run().assert_duplicate_in("POST /orders (1 of 3)");
+
+    if effort::is_thorough() {
+        let with_401 = [ORDER.with_token(Token::Expired), ORDER, guilty];
+        let report = Test::varying(&WITH_NONE, &[&[ORDER, ORDER, guilty], &with_401]).run();
+        report.assert_duplicate_in("POST /orders (3 of 3)");
+    }
+}
+
+#[test]
+fn a_duplicate_of_that_neighbour_is_reported_under_its_own_name() {
+    let guilty = ORDER.with_key(Key::NewEachTime);
+    let with_401 = [ORDER.with_token(Token::Expired), guilty, ORDER];
+
+    let report = Test::varying(&WITH_NONE, &[&with_401, &[ORDER, guilty, ORDER]]).run();
+
+    report.assert_duplicate_in("POST /orders (2 of 3)");
+}
+
+#[test]
+fn a_write_that_moves_again_is_untested() {
+    let [plain, with_401] = [[ORDER], [ORDER.with_token(Token::Expired)]];
+
+    let report = Test::varying(&WITH_NONE, &[&with_401, &plain, &with_401]).run();
+
+    report.assert_untested();
+    assert_eq!(report.starts, 3);
+}
+
+#[test]
+fn a_client_that_may_stop_has_its_later_writes_tested() {
+    let options = ["--at-most-once", "--key", "x-step"];
+
+    let report = Test::new(&WITH_NONE, &[SMS, PAYMENT.keyless()]).with(&options).run();
+
+    report.assert_duplicate_in("POST /payments");
+}
+
+#[test]
+fn a_replay_of_an_earlier_effect_makes_no_room_for_a_duplicate() {
+    for after_failure in [AfterFailure::Retry, AfterFailure::Reword] {
+        let steps = [PAYMENT.keyless().or(after_failure), ORDER.with_key(Key::Fixed)];
+
+        let report = Test::new(&WITH_NONE, &steps).run();
+
+        assert_eq!(report.effects, [[1, 1], [2, 0]], "the first run with a fault must fail: {}", report.text);
+        assert_eq!(report.status, 1);
+    }
+}
+
+#[test]
+fn nor_does_a_replay_from_before_the_lab_started() {
+    let shop = Shop::open();
+    let steps = [PAYMENT.keyless(), ORDER.with_key(Key::Fixed)];
+    Test::new(&["--fault", "none"], &steps).run_against(&shop).assert_passes();
+
+    let report = Test::new(&WITHOUT_NONE, &steps).run_against(&shop);
+
+    assert_eq!(report.effects[1], [2, 0]);
+    assert_eq!(report.result()["doubts"], json!(["stale-key"]), "{}", report.text);
+}
+
+#[test]
+fn a_put_that_raises_the_count_is_a_write() {
+    let correct = Test::new(&WITH_NONE, &[UPLOAD, ORDER]).run();
+
+    correct.assert_passes();
+    assert_eq!(correct.result()["faultedWrites"], json!(["PUT /files/*", "POST /orders"]));
+    Test::new(&WITH_NONE, &[ORDER, UPLOAD.keyless()]).run().assert_duplicate_in("PUT /files/*");
+}
+
+#[test]
+fn a_put_that_only_sets_a_value_gets_no_fault() {
+    let put = Step { route: "PUT /profile", ..UPDATE.or(AfterFailure::Stop) };
+    for options in [WITH_NONE, WITHOUT_NONE] {
+        let report = Test::new(&options, &[put, ORDER, put]).run();
+
+        report.assert_passes();
+        assert_eq!(report.deliveries.last().expect("a run"), &[1, 2, 1]);
+    }
+}
