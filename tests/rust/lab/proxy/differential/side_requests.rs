@@ -45,13 +45,18 @@ fn violation_in_run(run: &Comparison) -> Option<&'static str> {
     let is_accused = matches!(run.summary.result.verdict, Some(Verdict::Duplicate | Verdict::Missing));
     if passes(run) && !is_right {
         Some("false pass")
-    } else if passes(run) && run.case.fault != "none" && !run.has_fault_hit_order {
-        Some("passes although the fault missed the order")
     } else if is_right && is_accused && run.case.count.is_some() && run.case.intent == Intent::Stated {
         Some("false accusation")
     } else {
         None
     }
+}
+
+/// A run that is aimed at a log line may pass, but its command must test an order too.
+fn violation_in_command(runs: &[Comparison]) -> Option<&'static str> {
+    let mut with_fault = runs.iter().filter(|run| run.case.fault != "none").peekable();
+    let has_missed_order = with_fault.peek().is_some() && with_fault.all(|run| passes(run) && !run.has_fault_hit_order);
+    runs.iter().find_map(violation_in_run).or(has_missed_order.then_some("passes although the fault missed the order"))
 }
 
 /// Returns whether a sound client passed at once, or else what went wrong.
@@ -60,16 +65,16 @@ fn check(case: &Case) -> Result<bool, String> {
     let is_sound = case.key_policy == KeyPolicy::PerTask;
     let passes_at_once = runs.iter().all(passes);
 
-    let mut violation = None;
+    let mut violation = violation_in_command(&runs);
     if is_sound && !passes_at_once {
         let advised = runs_of(&following_advice(*case, &runs));
-        if !advised.iter().all(passes) {
-            violation = Some("the advice does not work");
-        }
+        let has_failed_again = !advised.iter().all(passes);
+        violation =
+            violation.or(violation_in_command(&advised)).or(has_failed_again.then_some("the advice does not work"));
         runs.extend(advised);
     }
 
-    let Some(violation) = runs.iter().find_map(violation_in_run).or(violation) else {
+    let Some(violation) = violation else {
         return Ok(is_sound && passes_at_once);
     };
     let reports: Vec<_> = runs.iter().map(|run| run.summary.text(None)).collect();
