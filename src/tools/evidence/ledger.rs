@@ -102,6 +102,7 @@ pub struct Effect {
 
 /// The tasks and effects of one run. Time and memory are proportional to the number of calls.
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, not states")]
 pub struct Ledger {
     counting: Counting,
 
@@ -146,6 +147,8 @@ pub struct Ledger {
     unmatched_retries: Vec<UnmatchedRetry>,
     /// Further writes outside `--match`, which only their payloads tie to a task.
     unmatched_writes: UnmatchedWrites,
+    /// Whether a write outside `--match` has followed the first call, so that a count covers it too.
+    has_later_unmatched_write: bool,
     /// Whether the client's final report was anything but "completed".
     has_client_failed: bool,
     /// Whether the time of `--settle` has passed, so that no further effects are expected.

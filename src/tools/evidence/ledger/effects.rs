@@ -15,6 +15,8 @@ pub(super) struct TaskResult {
     pub first_delivery_with_effect: Option<DeliveryId>,
     /// Whether the task took effect again, other than for a further item of a bulk request.
     pub is_duplicated: bool,
+    /// Whether it did so before any of its credits was a guess.
+    pub is_duplicated_without_guess: bool,
     /// Whether one call or key took effect twice. That cannot be explained as two intended orders with equal payloads.
     pub has_duplicate_under_one_call_or_key: bool,
     pub deliveries: Vec<DeliveryId>,
@@ -75,8 +77,10 @@ impl Ledger {
         let task = self.task_of(call);
         if self.has_effect(task) {
             let repeats_call_or_key = self.calls_with_effect.contains(&call) || self.has_effect_under_same_key(call);
-            self.task_results[task].is_duplicated = true;
-            self.task_results[task].has_duplicate_under_one_call_or_key |= repeats_call_or_key;
+            let task_result = &mut self.task_results[task];
+            task_result.is_duplicated = true;
+            task_result.is_duplicated_without_guess |= !task_result.was_credited_by_guess;
+            task_result.has_duplicate_under_one_call_or_key |= repeats_call_or_key;
         }
     }
 

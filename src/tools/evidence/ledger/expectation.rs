@@ -86,6 +86,9 @@ impl Judge<'_> {
         // The total is as intended.
         match self.check_total_for_lost_task() {
             TotalCheck::Trusted if self.replay_may_hide_duplicate() => TotalVerdict::NewDoubt(Doubt::StaleKey),
+            TotalCheck::Trusted if self.unmatched_write_may_hide_duplicate() => {
+                TotalVerdict::NewDoubt(Doubt::IdenticalTasks)
+            }
             TotalCheck::Trusted => TotalVerdict::ExactlyOnce,
             TotalCheck::HidesLostTask => TotalVerdict::DuplicateHidesLoss,
             TotalCheck::Doubtful(doubt) => TotalVerdict::NewDoubt(doubt),
@@ -219,6 +222,14 @@ impl Judge<'_> {
                 && self.has_uncounted_endpoint(task)
         };
         self.has_task_that_wrote_twice() && ledger.task_indices().any(is_uncounted_with_key)
+    }
+
+    /// Whether a retry has taken effect in place of a later write outside `--match`. The lab does not see whether that
+    /// write had its effect, or was only replayed from an earlier run.
+    fn unmatched_write_may_hide_duplicate(&self) -> bool {
+        let ledger = self.ledger;
+        let has_duplicate = ledger.task_results.iter().any(|task_result| task_result.is_duplicated_without_guess);
+        ledger.has_count() && ledger.has_later_unmatched_write && has_duplicate
     }
 
     /// Whether a task succeeded without an effect, and the same request took effect in an earlier run.

@@ -216,6 +216,7 @@ impl Ledger {
 
     /// Until its payload is known, the write may repeat any open write. Returns `None` if no write is open.
     pub(crate) fn add_unmatched_write(&mut self, route: impl FnOnce() -> String) -> Option<UnmatchedWriteId> {
+        self.has_later_unmatched_write |= !self.tasks.calls.is_empty();
         self.forget_settled_writes();
         let writes = &mut self.unmatched_writes;
         if writes.open_writes.is_empty() && writes.uncompared_writes.is_empty() {

@@ -131,7 +131,8 @@ fn without_ids(method: &str, path: &str, returned_ids: &HashSet<Fingerprint>) ->
         // A version further on is probably an id, as in `/v1/vans/v7`.
         let is_version = matches!(segment.as_bytes(), [b'v' | b'V', b'0'..=b'9', ..]) && matches!(previous, "" | "api");
         let has_digit = segment.bytes().any(|byte| byte.is_ascii_digit());
-        // `ann` names an object in `POST /users/ann/pay` and `PUT /users/ann`, but `create` in `POST /users/create` does not.
+        // `ann` names an object in `POST /users/ann/pay` and `PUT /users/ann`. A POST usually ends with an action,
+        // as in `POST /users/create`.
         let ends_post = method == "POST" && segments[index + 1..].iter().all(|later| later.is_empty());
         let names_object = is_plural(previous) && !is_plural(segment) && !ends_post && !segment.is_empty();
 

@@ -3,6 +3,7 @@
 use std::num::NonZeroU32;
 
 use retryscope::trace::Report;
+use retryscope_tools::lab::engine::Write;
 
 use super::groupings::{Counted, append};
 use super::*;
@@ -142,7 +143,7 @@ fn the_request_that_may_start_a_job_gets_a_run_of_its_own_beside_other_writes() 
 
     let fault_free = run_client(&service.lab, &steps, "", 1);
 
-    let names: Vec<_> = fault_free.writes_to_test().expect("a few writes").iter().map(|write| write.name()).collect();
+    let names: Vec<_> = fault_free.writes_to_test().expect("a few writes").iter().map(Write::name).collect();
     assert_eq!(names, ["POST /jobs", "POST /wait", "POST /mails"]);
 }
 

@@ -272,6 +272,16 @@ fn nor_does_a_replay_from_before_the_lab_started() {
 }
 
 #[test]
+fn nor_does_the_replay_of_a_write_outside_the_match() {
+    let steps = [PAYMENT.keyless(), ORDER.with_key(Key::Fixed)];
+
+    let report = Test::new(&WITH_NONE, &steps).with(&["--match", "POST /payments"]).run();
+
+    assert_eq!(report.effects, [[1, 1], [2, 0]]);
+    assert_eq!(report.result()["doubts"], json!(["identical-tasks"]), "{}", report.text);
+}
+
+#[test]
 fn a_put_that_raises_the_count_is_a_write() {
     let correct = Test::new(&WITH_NONE, &[UPLOAD, ORDER]).run();
 

@@ -96,13 +96,13 @@ impl Case {
 
         let with_none = self.run(&format!("none,{}", self.fault));
         let without_none = self.run(self.fault);
-        let may_stay_untested: [(&Report, &dyn Fn(&usize) -> bool); 2] =
-            [(&with_none, &is_in_middle), (&without_none, &follows_its_kind)];
-        for (report, may_stay_untested) in may_stay_untested.into_iter().filter(|(report, _)| report.has_passed()) {
+        let is_excused = [duplicating.iter().all(is_in_middle), duplicating.iter().all(follows_its_kind)];
+        let passes = [&with_none, &without_none].into_iter().zip(is_excused).filter(|(report, _)| report.has_passed());
+        for (report, may_all_stay_untested) in passes {
             let has_wrong_effects = report.effects.iter().any(|run| self.writes().any(|(number, _)| run[number] != 1));
             let violation = if has_wrong_effects {
                 "passes with a wrong number of effects"
-            } else if !duplicating.iter().all(may_stay_untested) {
+            } else if !may_all_stay_untested {
                 "passes although a write duplicates"
             } else if !duplicating.is_empty() && !report.warns("No fault touched") {
                 "does not name the untested write"

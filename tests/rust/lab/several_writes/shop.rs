@@ -1,4 +1,4 @@
-//! A correct service with several kinds of write, over HTTP and MCP. It keeps its own record of each step of its client.
+//! A correct service with several kinds of write, over HTTP and MCP. It keeps its own record of each step.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};

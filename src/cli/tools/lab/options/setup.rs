@@ -135,8 +135,8 @@ impl LabOptions {
         Ok(Some(Upstream { address, match_patterns: write_patterns, count, key: self.key.clone() }))
     }
 
-    /// The patterns of `--match`, or their default. Many a PUT or PATCH only sets a value, and is safe to repeat. Only a
-    /// count can tell those from one that adds something.
+    /// The patterns of `--match`, or their default. Many a PUT or PATCH only sets a value, and is safe to repeat. Only
+    /// a count can tell those from one that adds something.
     fn write_patterns(&self) -> Vec<String> {
         if !self.patterns.is_empty() {
             self.patterns.clone()

@@ -70,8 +70,7 @@ pub(in crate::lab::engine) struct RunState {
     // For explaining the result in the report.
     /// The recent HTTP requests, with which each retry is compared.
     pub http_requests: RecentAttempts,
-    /// The route by which charges reached the mock payment API, from each call on at which it changed. These calls count
-    /// from 0.
+    /// The route by which charges reached the mock payment API, under the index of each call that changed it.
     pub mock_routes: BTreeMap<usize, Route>,
     /// Whether the report "failed" comes only from the client's exit status.
     pub has_failed_by_exit_status: bool,

@@ -38,7 +38,10 @@ impl Problem {
             Self::Shortfall(TestShortfall::FaultMissedWrite { .. } | TestShortfall::FaultMissedRoute) => {
                 has_guessed_route || side_requests.may_spoil_run || assessment.side_requests.may_have_taken_fault
             }
-            Self::Shortfall(TestShortfall::FaultHitUnauthorizedWrite { was_held_back: false, .. })
+            Self::Shortfall(
+                TestShortfall::FaultHitUnauthorizedWrite { was_held_back: false, .. }
+                | TestShortfall::OtherKindUntested,
+            )
             | Self::AtMostOnceViolation(AtMostOnceViolation::IndistinguishableTasks)
             | Self::CountStuckAtPageSize => has_guessed_route,
             // A client need not retry a log line, nor send as many in each run.
@@ -46,7 +49,6 @@ impl Problem {
             | Self::GaveUpWithoutKey
             | Self::WriteSkipped
             | Self::Shortfall(TestShortfall::AimedWriteMissed) => side_requests.may_be_aimed_at,
-            Self::Shortfall(TestShortfall::OtherKindUntested) => has_guessed_route,
             _ => false,
         };
 

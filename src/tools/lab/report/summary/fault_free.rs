@@ -28,8 +28,8 @@ const PROVISIONAL_PASS_NOTE: &str = "The client did not report completed, and it
 impl Engine {
     /// Prepares the current run from a fault-free run. Call this before the first request.
     ///
-    /// If `fault_free` passed, the current run must have the same number of effects, unless the user has stated a number
-    /// with `--expect`. [`Engine::aim_at`] then chooses the write that gets the fault.
+    /// If `fault_free` passed, the current run must have the same number of effects, unless the user has stated a
+    /// number with `--expect`. [`Engine::aim_at`] then chooses the write that gets the fault.
     pub fn compare_with(&self, fault_free: &RunSummary) {
         // If the client is a test suite, it resets the lab between tests. `fault_free` then covers only the last test,
         // and says nothing about the next test.
