@@ -107,7 +107,7 @@ impl EngineState {
         if !ledger.was_faulted(task) || !write.is_in_place_of(task, ledger) {
             return false;
         }
-        if write.evidence != WriteEvidence::Effect || ledger.has_effect(task) {
+        if write.evidence != WriteEvidence::Effect || ledger.has_effect(task) || ledger.may_have_lost_credit(task) {
             return true;
         }
 

@@ -138,22 +138,23 @@ impl Write {
 
     /// The task that is this write in a later run.
     pub(super) fn find(&self, ledger: &Ledger) -> Option<usize> {
-        self.find_at(self.among_writes, None, ledger)
+        self.find_at(self.among_writes, |_| false, ledger)
     }
 
     /// Whether `task` came in this write's place, whether or not it took effect.
     pub(super) fn is_in_place_of(&self, task: usize, ledger: &Ledger) -> bool {
-        self.find_at(self.among_writes, Some(task), ledger) == Some(task)
+        self.find_at(self.among_writes, |other| other == task, ledger) == Some(task)
     }
 
     /// Whether a later run has as many writes of this kind as the fault-free run had.
     pub(super) fn is_kind_complete(&self, ledger: &Ledger) -> bool {
         let last = Position { same_kind: self.among_writes.same_kind + self.later_writes, ..self.among_writes };
-        self.find_at(last, None, ledger).is_some()
+        self.find_at(last, |task| ledger.may_have_lost_credit(task), ledger).is_some()
     }
 
-    fn find_at(&self, mut position: Position, further_task: Option<usize>, ledger: &Ledger) -> Option<usize> {
-        let is_counted = |task: &usize| self.evidence.counts(*task, ledger) || further_task == Some(*task);
+    /// The tasks for which `also_counts` holds are taken for writes too.
+    fn find_at(&self, mut position: Position, also_counts: impl Fn(usize) -> bool, ledger: &Ledger) -> Option<usize> {
+        let is_counted = |task: &usize| self.evidence.counts(*task, ledger) || also_counts(*task);
         ledger.task_indices().filter(is_counted).find(|task| position.is_reached_by(ledger.task_identity(*task), self))
     }
 }

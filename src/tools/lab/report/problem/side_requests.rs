@@ -40,15 +40,13 @@ impl Problem {
             }
             Self::Shortfall(
                 TestShortfall::FaultHitUnauthorizedWrite { was_held_back: false, .. }
-                | TestShortfall::OtherKindUntested,
+                | TestShortfall::OtherKindUntested
+                | TestShortfall::AimedWriteMissed,
             )
             | Self::AtMostOnceViolation(AtMostOnceViolation::IndistinguishableTasks)
             | Self::CountStuckAtPageSize => has_guessed_route,
             // A client need not retry a log line, nor send as many in each run.
-            Self::GaveUp
-            | Self::GaveUpWithoutKey
-            | Self::WriteSkipped
-            | Self::Shortfall(TestShortfall::AimedWriteMissed) => side_requests.may_be_aimed_at,
+            Self::GaveUp | Self::GaveUpWithoutKey | Self::WriteSkipped => side_requests.may_be_aimed_at,
             _ => false,
         };
 

@@ -95,3 +95,11 @@ fn no_side_request_causes_a_false_pass_and_the_first_advice_works() {
     assert!(violations.is_empty(), "{}", violations.join("\n\n"));
     assert!(!effort::is_thorough() || results.contains(&Ok(true)), "every sound client needed advice");
 }
+
+/// After the failure, the client sends a log line that gets 202, and so takes the credit for the order's effect.
+#[test]
+fn a_guess_in_the_run_with_the_fault_does_not_make_the_aimed_write_untested() {
+    for seed in effort::sampled([255, 358, 618, 979], 2) {
+        assert_eq!(check(&Case::with_side_requests(seed)), Ok(true));
+    }
+}
