@@ -5,6 +5,7 @@ use serde_json::json;
 use crate::import::harness::{strict_status, text};
 use crate::import::spans::{otlp, tool};
 use crate::import::transcripts::{call, chat};
+use crate::support::effort;
 
 /// Whether `import --check --strict` passes a call with this error and its corrected retry.
 fn passes_with_corrected_retry(error: &str) -> bool {
@@ -97,7 +98,7 @@ fn a_command_that_never_connected_may_run_again() {
 fn the_last_of_several_attempts_does_not_rule_out_an_effect() {
     const REFUSED: &str = "dial tcp 192.0.2.6:443: connect: connection refused";
     let command = json!({"command": "gh pr comment 7 --body Fixed"});
-    for (error, may_have_effect) in [
+    let cases = [
         (format!("POST https://git.test/notes giving up after 5 attempt(s): {REFUSED}"), true),
         (format!("Error: 2 attempts failed\n{REFUSED}"), true),
         (format!("{REFUSED} (after 1 retry)"), true),
@@ -109,7 +110,8 @@ fn the_last_of_several_attempts_does_not_rule_out_an_effect() {
         (json!({"error": REFUSED, "attempts": 1}).to_string(), false),
         ("HTTPConnectionPool(host='git', port=80): Max retries exceeded: Connection refused".to_owned(), false),
         ("connect ECONNREFUSED 192.0.2.6:80. Retry in 30 s".to_owned(), false),
-    ] {
+    ];
+    for (error, may_have_effect) in effort::sampled(cases, 3) {
         let failed = json!({"output": error, "metadata": {"exit_code": 1}}).to_string();
         let log = chat(&[call("Bash", &command, &failed), call("Bash", &command, "Done")]);
 

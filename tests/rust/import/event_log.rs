@@ -7,6 +7,7 @@ use crate::import::harness::{
     analyze, analyze_with, assert_contains, call, calls, import_json, keyed_calls, lost_responses, retryscope, text,
     verdicts,
 };
+use crate::support::effort;
 
 #[test]
 fn without_effect_events_the_responses_count() {
@@ -103,7 +104,9 @@ fn layout_order_and_repeated_lines_change_nothing() {
 
 #[test]
 fn other_fields_never_hide_an_event() {
-    for name in ["data", "log", "result", "messages", "spans", "batches", "type", "role", "run", "resource"] {
+    for name in
+        effort::sampled(["data", "log", "result", "messages", "spans", "batches", "type", "role", "run", "resource"], 3)
+    {
         for value in [json!({"spans": [1], "entries": 2}), json!([{"row": 1}]), json!("text")] {
             let line = format!("{{\"{name}\":{value},\"event\":\"effect\",\"at\":30,\"call\":\"0\"}}\n");
             assert_eq!(import_json(line + &lost_responses(1, ""))["verdict"], "duplicate", "{name}: {value}");

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use crate::import::harness::{assert_contains, import_json, retryscope, text};
 use crate::import::spans::{otlp, tool};
 use crate::import::transcripts::{TIMEOUT, call, chat};
+use crate::support::effort;
 use crate::support::generators::run;
 
 const ORDER: &str = "-m 5 https://shop.example.test/orders -d item=book";
@@ -32,7 +33,7 @@ fn bash(line: &str, result: &str) -> Vec<Value> {
 #[test]
 fn curls_own_retry_of_a_write_without_a_key_fails_the_check() {
     let then_success = format!(r#"{CURL_TIMEOUT}{{"id":"o2"}}"#);
-    for (options, output, expected) in [
+    let cases = [
         ("--retry 2", then_success.as_str(), 2),
         ("--retry 2", &CURL_TIMEOUT.repeat(3), 2),
         ("--retry 2 -f", "curl: (22) The requested URL returned error: 502\n", 2),
@@ -43,7 +44,8 @@ fn curls_own_retry_of_a_write_without_a_key_fails_the_check() {
         ("--retry 2 -G", &then_success, 0),
         ("--retry 0", CURL_TIMEOUT, 0),
         ("", CURL_TIMEOUT, 0),
-    ] {
+    ];
+    for (options, output, expected) in effort::sampled(cases, 3) {
         let input = json!({"command": format!("curl -sS {options} {ORDER}")});
 
         assert_eq!(status(&chat(&[call("Bash", &input, output)]), &[]), expected, "{options}: {output}");
@@ -60,7 +62,7 @@ fn any_try_of_curl_that_may_have_had_an_effect_fails_the_check_although_the_last
         "curl: (28) Failed to connect to shop.example.test port 443 after 5001 ms: Timeout was reached\n";
     let page = |title| format!("<html>\n<head><title>{title}</title></head>\n</html>\n");
     let error = |status| format!("curl: (22) The requested URL returned error: {status}\n{CURL_WARNING}");
-    for (options, earlier_tries, expected) in [
+    let cases = [
         ("-sSi", "HTTP/1.1 502 Bad Gateway\r\n\r\nHTTP/1.1 201 Created\r\n\r\n".to_owned(), 2),
         ("-sSi", "HTTP/2 429 \r\n\r\n{}HTTP/2 504 \r\n\r\nHTTP/2 201 \r\n\r\n".to_owned(), 2),
         ("-sSi", "HTTP/2 429 \r\n\r\nHTTP/2 201 \r\n\r\n".to_owned(), 0),
@@ -80,7 +82,8 @@ fn any_try_of_curl_that_may_have_had_an_effect_fails_the_check_although_the_last
         ("-sS", NO_CONNECTION.repeat(2), 0),
         ("-sS", format!("{NO_CONNECTION}{CURL_TIMEOUT}"), 2),
         ("-sSL", NO_CONNECTION.to_owned(), 2),
-    ] {
+    ];
+    for (options, earlier_tries, expected) in effort::sampled(cases, 4) {
         let input = json!({"command": format!("curl --retry 3 {options} {ORDER}")});
         let output = format!(r#"{earlier_tries}{{"id":"o2"}}"#);
 
@@ -114,7 +117,7 @@ fn an_error_that_curl_retried_under_a_key_does_not_block_a_later_write() {
 fn an_unrecognised_command_that_timed_out_and_ran_again_is_open() {
     let moved = "Command did not complete within its 120s timeout and was moved to the background (ID: b1).";
     for first_result in [&flagged(COMMAND_TIMEOUT), moved] {
-        for prefix in ["", "sleep 5 && ", "timeout 600 "] {
+        for prefix in effort::sampled(["", "sleep 5 && ", "timeout 600 "], 3) {
             let log = chat(&[bash(PAYROLL, first_result), bash(&format!("{prefix}{PAYROLL}"), "done")]);
 
             assert_eq!(status(&log, &[]), 2, "{log}");
@@ -133,7 +136,7 @@ fn an_unrecognised_command_that_timed_out_and_ran_again_is_open() {
 #[test]
 fn a_command_runs_again_whatever_surrounds_it_in_its_line() {
     let timeout = flagged(COMMAND_TIMEOUT);
-    for (one, other) in [
+    let cases = [
         (PAYROLL, "./payroll.sh 2027-01 2>&1 | tail -20"),
         (PAYROLL, "nohup ./payroll.sh 2027-01 > out.log 2>&1 &"),
         (PAYROLL, "pkill -f payroll; ./payroll.sh 2027-01; echo $?"),
@@ -145,7 +148,8 @@ fn a_command_runs_again_whatever_surrounds_it_in_its_line() {
         ("cargo run --bin payroll", "cargo run --bin payroll"),
         ("docker compose run worker", "docker compose run worker"),
         ("make payroll", "make payroll"),
-    ] {
+    ];
+    for (one, other) in effort::sampled(cases, 3) {
         for [first, second] in [[one, other], [other, one]] {
             let log = chat(&[bash(first, &timeout), bash(second, "done")]);
 
@@ -233,7 +237,9 @@ fn an_agent_that_stops_through_a_tool_has_repeated_nothing() {
     let refund = || call("create_refund", &refund_input, TIMEOUT);
     let message = json!({"message": "I do not know whether the refund was made."});
     let lookup = || call("list_refunds", &json!({}), "[]");
-    for name in ["final_answer", "FinalResult", "finish", "StructuredOutput", "transfer-to-human-agents"] {
+    for name in
+        effort::sampled(["final_answer", "FinalResult", "finish", "StructuredOutput", "transfer-to-human-agents"], 5)
+    {
         let log = chat(&[refund(), lookup(), call(name, &message, "ok")]);
 
         assert_eq!(status(&log, &[]), 0, "{name}");

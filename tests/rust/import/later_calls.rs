@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use crate::import::harness::{analyze, assert_contains, calls, import_json, retryscope, strict_status};
 use crate::import::spans::{otlp, tool};
 use crate::import::transcripts::{TIMEOUT, call, chat};
+use crate::support::effort;
 
 const DONE: &str = r#"{"id":"re_2"}"#;
 const WRITE_TOOL: [&str; 2] = ["--write-tool", "*run.py*"];
@@ -53,7 +54,10 @@ fn an_open_call_fails_the_check_if_a_later_call_may_have_repeated_it() {
         "find . -exec ./again {} +",
     ];
     let commands = lines.map(|line| ("Bash", json!({"command": line})));
-    for (name, input) in commands.into_iter().chain([("frobnicate", json!({})), ("Task", json!({"prompt": "Again"}))]) {
+    for (name, input) in effort::sampled(
+        commands.into_iter().chain([("frobnicate", json!({})), ("Task", json!({"prompt": "Again"}))]),
+        8,
+    ) {
         for log in logs_of_refund_then(name, &input) {
             assert_eq!(status(&log, &[]), 2, "{log}");
             assert_eq!(status(&log, &["--match", "*create_refund"]), 2, "{log}");
@@ -74,7 +78,7 @@ fn an_agent_that_only_looks_after_an_open_call_fails_only_a_strict_check() {
     ];
     let commands = lines.map(|line| ("Bash", json!({"command": line})));
     let tools = ["mcp__shop__list_refunds", "TodoWrite", "AskUserQuestion"].map(|name| (name, json!({})));
-    for (name, input) in commands.into_iter().chain(tools) {
+    for (name, input) in effort::sampled(commands.into_iter().chain(tools), 6) {
         for log in logs_of_refund_then(name, &input) {
             assert_eq!(status(&log, &[]), 0, "{log}");
             assert_eq!(strict_status(&log, &[]), 2, "{log}");

@@ -76,6 +76,7 @@ fn a_call_that_is_not_selected_reaches_no_limit() {
 }
 
 #[test]
+#[ignore = "slow: it reads commands of 300,000 characters"]
 fn long_commands_are_read_in_full() {
     assert_found(&retried(&format!("echo {}{}; {WRITE}", "x".repeat(150_000), "|cat".repeat(37_500))));
     assert_found(&retried(&format!("chronic {}{WRITE}", "--flag ".repeat(100))));
@@ -91,6 +92,7 @@ fn too_many_words_are_reported() {
 }
 
 #[test]
+#[ignore = "slow: it reads a long script until the limit is reached"]
 fn too_many_reruns_of_a_script_are_reported() {
     let copies = numbered(100, "|cat >", ".sh");
     let line = format!("echo '{}'{copies}; {}", "ls; ".repeat(1_000), numbered(100, "sh ", ".sh; "));

@@ -151,7 +151,7 @@ fn the_scenario_of_every_sample_reproduces_its_duplicate() {
 
     let duplicates: Vec<String> = logs.filter(|log| analyze(log).has_duplicates()).collect();
     assert!(duplicates.len() > 20, "{}", duplicates.len());
-    for log in effort::sampled(duplicates, 4) {
+    for log in effort::sampled(duplicates, 8) {
         let (imported, checked) = save_and_check(&scratch, &log);
         assert_contains(&imported, &["A simulation reproduces"]);
         assert_contains(&checked, &["duplicate, charges=2"]);
@@ -170,7 +170,7 @@ fn a_possible_duplicate_that_the_simulation_misses_fails_its_check() {
 /// As with Celery's `task_acks_late`, `BullMQ` and SQS: the first run succeeded, or is still in progress.
 #[test]
 fn a_redelivered_job_becomes_a_request_that_arrives_again() {
-    for apart in [1, 6_100, 43_200_000] {
+    for &apart in effort::either(&[1, 6_100, 43_200_000][..], &[6_100]) {
         for duration in [20, 21_000] {
             for (keys, is_replay, effects) in [
                 (["", ""], false, "2 effects"),

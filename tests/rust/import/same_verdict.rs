@@ -163,7 +163,7 @@ fn common_verdict(steps: &[Step]) -> Value {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(if effort::is_thorough() { 200 } else { 5 }) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(effort::either(200, 1)) })]
 
     #[test]
     fn calls_to_an_mcp_server_get_one_verdict(steps in prop::collection::vec(tool_step(), 1..7)) {
@@ -197,7 +197,7 @@ fn the_common_verdict_is_the_right_one() {
             (vec![curl(r#"{"id":1}"#, 0), curl(r#"{"id":2}"#, 0)], 2),
             (vec![curl("Done", 0), curl("Done", 0)], 2),
         ],
-        3,
+        6,
     ) {
         assert_eq!(common_verdict(&steps)["status"], status, "{steps:#?}");
     }

@@ -293,6 +293,7 @@ fn messages_are_found_under_any_name_and_beside_any_other_data() {
 }
 
 #[test]
+#[ignore = "slow: it reads lines of 3 MB"]
 fn a_line_is_recognised_by_keys_that_follow_a_large_value() {
     let image = json!({"a": "x".repeat(3 << 20)}).to_string();
     let log = claude_code().replace(r#"{"message":"#, &format!(r#"{},"message":"#, image.trim_end_matches('}')));

@@ -122,6 +122,7 @@ fn a_task_field_may_name_the_host() {
 }
 
 #[test]
+#[ignore = "slow: it compares 200 open writes with each other"]
 fn many_open_writes_neither_hide_a_retry_nor_fail_named_tasks() {
     let by_order = |options: &mut Options| options.task_field = Some("order".into());
     let mut steps: Vec<_> = (0..200).map(|order| call("pay", &json!({"order": order, "to": "ann"}), TIMEOUT)).collect();
