@@ -49,16 +49,16 @@ pub struct Identity {
     pub(super) outline: RequestOutline,
     /// Whether the user has declared this request a write, as with `lab --match "POST /orders"`.
     pub(super) is_declared_write: bool,
-    /// Whether this is a PATCH to a real service, which the lab watches without the user having selected it.
-    pub(super) is_unselected_patch: bool,
+    /// Whether this is a PUT or a PATCH to a real service, which the lab watches without the user having selected it.
+    pub(super) is_unselected_update: bool,
 }
 
-/// The requests for which one test stands. They are of one [kind](Identity::request_kind), and either all or none of
-/// them have an idempotency key, because a safe retry with a key says nothing about a retry without one.
+/// The requests whose first and last write the lab tests. They are of one [kind](Identity::request_kind), and either
+/// all or none of them have an idempotency key, because a safe retry with a key says nothing about one without.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct TestGroup {
     request_kind: Fingerprint,
-    pub(super) has_key: bool,
+    has_key: bool,
 }
 
 /// A value that all attempts at an operation share, such as an order number.
@@ -93,7 +93,7 @@ impl Identity {
             payload: payload::fingerprints(payload),
             outline: RequestOutline::of(route, payload, unix_s),
             is_declared_write: false,
-            is_unselected_patch: false,
+            is_unselected_update: false,
         }
     }
 
@@ -101,8 +101,8 @@ impl Identity {
         Self { is_declared_write, ..self }
     }
 
-    pub(crate) const fn with_unselected_patch(self, is_unselected_patch: bool) -> Self {
-        Self { is_unselected_patch, ..self }
+    pub(crate) const fn with_unselected_update(self, is_unselected_update: bool) -> Self {
+        Self { is_unselected_update, ..self }
     }
 
     /// Tells apart the endpoints that share a route, by the action that the request names, such as `SendMessage`.
@@ -132,8 +132,8 @@ impl Identity {
         self.is_declared_write
     }
 
-    pub(crate) const fn is_unselected_patch(&self) -> bool {
-        self.is_unselected_patch
+    pub(crate) const fn is_unselected_update(&self) -> bool {
+        self.is_unselected_update
     }
 
     /// Sets the caller and the principal from a request's headers.

@@ -68,7 +68,7 @@ impl Judge<'_> {
         // PATCH, which usually has the fields of the order that it updates.
         let shared_features =
             features(ledger, task).filter(|feature| self.count_coverage.counted_features.contains(feature)).count();
-        if shared_features >= SHARED_FEATURES_MIN && !ledger.task_identity(task).is_unselected_patch {
+        if shared_features >= SHARED_FEATURES_MIN && !ledger.task_identity(task).is_unselected_update {
             return true;
         }
         // The task may be a write that the count is not meant to cover, such as the email. Only its responses can then

@@ -54,7 +54,7 @@ impl HttpProxy {
         let is_selected = is_declared_write || engine.options().has_match_option();
         let is_unselected_update = matches!(request.head.method, Method::PUT | Method::PATCH) && !is_selected;
         call.identity =
-            call.identity.with_declared_write(is_declared_write).with_unselected_patch(is_unselected_update);
+            call.identity.with_declared_write(is_declared_write).with_unselected_update(is_unselected_update);
 
         let (replies, mut upstream_replies) = unbounded_channel();
         // If the client disconnects, this future is cancelled, and never reaches `disarm` below. The guard then
