@@ -10,6 +10,8 @@
 //! - [`parsers`]: entry points to the private parsers, for the fuzz targets.
 
 mod count;
+#[cfg(test)]
+mod effort;
 pub mod evidence;
 pub mod guard;
 pub mod http;

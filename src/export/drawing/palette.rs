@@ -175,6 +175,7 @@ mod tests {
     use crate::export::screen::Screen;
 
     #[test]
+    #[ignore = "slow: it draws every screen in every theme"]
     fn a_dark_colour_determines_the_light_one() {
         let strategy = Strategy::preset("new-key-per-attempt").unwrap();
         let run = simulate(&Scenario::new(strategy, Fault::preset("late-commit").unwrap())).unwrap();

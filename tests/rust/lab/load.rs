@@ -132,6 +132,7 @@ fn keyed_clients_are_charged_once_each_despite_lost_responses() {
 }
 
 #[test]
+#[ignore = "slow: it serves 1,000 clients"]
 fn a_thousand_concurrent_clients_are_served() {
     retryscope_platform::net::raise_open_file_limit(16_384);
     let lab = open(setup("none", Contract::default()));
@@ -150,6 +151,7 @@ fn a_thousand_concurrent_clients_are_served() {
 
 /// In the lab and the voting room alike, a new client is served and a waiting one stays connected.
 #[test]
+#[ignore = "slow: it opens 4,200 connections"]
 fn idle_connections_do_not_lock_others_out() {
     // This process holds both ends of each connection.
     retryscope_platform::net::raise_open_file_limit(16_384);

@@ -272,7 +272,7 @@ fn check_votes_are_kept(start: Start, strokes: &[(String, Timing)]) {
 #[test]
 fn no_single_key_leaves_a_question_except_by_turning_the_page() {
     for start in [Start::Talk(0), Start::Quiz(0, 1)] {
-        for name in effort::sampled(all_keys(), 18) {
+        for name in effort::sampled(all_keys(), 36) {
             for timing in effort::sampled([Timing::Held(KEY_REPEATS_MS[2]), Timing::Tap, Timing::Burst(6)], 3) {
                 check_question_is_kept(start, &[(name.clone(), timing)]);
             }
@@ -330,7 +330,7 @@ fn going_back_shows_the_answer_without_a_room_or_after_the_question() {
 }
 
 fn config() -> ProptestConfig {
-    let cases = if effort::is_thorough() { 1_000 } else { 10 };
+    let cases = effort::either(1_000, 5);
     ProptestConfig { cases, failure_persistence: None, ..ProptestConfig::default() }
 }
 
@@ -398,7 +398,8 @@ fn leaving_an_edited_run_or_an_answered_quiz_takes_a_second_press() {
 #[test]
 fn a_forward_key_stops_at_a_question_however_it_is_pressed() {
     let timings = KEY_REPEATS_MS.map(Timing::Held).into_iter().chain([Timing::Burst(6)]);
-    for (timing, name) in timings.flat_map(|timing| ["→", "PgDn", "Enter", "space", "}"].map(|name| (timing, name))) {
+    let strokes = timings.flat_map(|timing| ["→", "PgDn", "Enter", "space", "}"].map(|name| (timing, name)));
+    for (timing, name) in effort::sampled(strokes, 4) {
         let mut quiz = Start::Quiz(0, 0).open();
         quiz.stroke(name, timing);
         assert!(quiz.shows("Question 2/6"), "{name} {timing:?}");

@@ -20,7 +20,6 @@ use retryscope_screen::theme::Appearance;
 use serde_json::{Value, json};
 
 use super::{Phone, Response, room};
-use crate::support::effort::is_thorough;
 use crate::tui::paint::{act, skip_animation};
 
 const PATH: &str = "/lesson.html";
@@ -151,13 +150,11 @@ fn a_quiz_offers_nothing_on_any_page() {
 /// No download is read beyond its first bytes until every vote is counted, so the test ends only if none of them
 /// holds up the server or the speaker.
 #[test]
+#[ignore = "slow: it exports the lesson, and downloads it 200 times"]
 fn two_hundred_downloads_lose_no_vote_and_do_not_stall_the_talk() {
     const DOWNLOADS: usize = 200;
     const VOTERS: usize = 100;
-    // Exporting all pages takes seconds. The first four include a question.
-    let mut opening = LessonState::built_in().lesson;
-    opening.beats.truncate(4);
-    let mut session = Session::new(if is_thorough() { LessonState::built_in() } else { LessonState::new(opening) });
+    let mut session = Session::new(LessonState::built_in());
     while !session.app.lesson_state().is_at_end() {
         session.assert_nothing_is_offered();
         session.press(Action::PageForward);

@@ -206,7 +206,7 @@ fn no_buttons_lead_a_phone_to_a_payment_word() {
     for level in effort::sampled(0..14_u8, 7) {
         let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[level; 32]);
         let mut seat = seat_at_level(&template, level.into());
-        for _ in 0..effort::count(200_u8) {
+        for _ in 0..effort::either(200, 10) {
             let inputs = mentions.read_phone(&mut seat);
             seat.handle_input(&inputs[random.random_range(0..inputs.len())]);
         }

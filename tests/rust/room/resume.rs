@@ -33,6 +33,7 @@ const QUIZ_AFTER: &str = "m\x1b[H\x1b[B\x1b[B\x1b[B\r";
 /// Each turns the page, and then presses an unbound key, so that the next turn does not count as a held key.
 const FORWARD: &str = "\x1b[C\x1b[3~";
 const BACK: &str = "\x1b[D\x1b[3~";
+const NEXT_CHAPTER: &str = "}\x1b[3~";
 const END: &str = "\x1b[F";
 const OWN_LESSON: &[&str] = &["--lesson", "../lesson.json"];
 
@@ -104,10 +105,20 @@ impl Host {
         self.wait_for(&format!("Question {question}/6"));
     }
 
+    /// Goes on to `question` from the one before it. Each question of a quiz is a chapter, and a jump to the next
+    /// chapter needs no [`PAUSE`], so only a thorough run turns the page.
+    fn go_on_to(&mut self, question: usize) {
+        self.turn_to(effort::either(FORWARD, NEXT_CHAPTER), question);
+    }
+
     /// Opens a quiz, lets a phone choose the first option of every question, and stops at the results.
     fn take_quiz(&mut self, quiz: &str, phone: &mut Phone) {
         for question in 1..=6 {
-            self.turn_to(if question == 1 { quiz } else { FORWARD }, question);
+            if question == 1 {
+                self.turn_to(quiz, 1);
+            } else {
+                self.go_on_to(question);
+            }
             // If the question was on screen already, the menu may still be open over it.
             let mut round = None;
             crate::terminal::session::wait_for("a question", || {
@@ -232,7 +243,7 @@ fn every_vote_is_saved_by_itself_and_a_kill_at_a_seeded_moment_loses_no_saved_vo
             host.turn_to(&format!("{FORWARD}{}", BACK.repeat(reached)), 1);
             for question in 1..=reached {
                 if question > 1 {
-                    host.turn_to(FORWARD, question);
+                    host.go_on_to(question);
                 }
                 let mut voted = 0;
                 for (index, phone) in phones.iter_mut().enumerate() {

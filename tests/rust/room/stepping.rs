@@ -233,7 +233,7 @@ fn speakers(starts: impl Iterator<Item = Start>, rounds: usize, step: usize) -> 
 
 #[test]
 fn a_step_stays_on_its_page_and_pauses_it_or_says_why_not() {
-    for mut speaker in speakers(Start::all(), 2, 23) {
+    for mut speaker in speakers(Start::all(), 2, 47) {
         for _ in 0..12 {
             let Some(page) = speaker.page() else { break };
             let name = speaker.pick(&["<", ">", "[", "]"]);
@@ -293,7 +293,7 @@ fn a_new_question_of_a_room_refuses_every_forward_key_for_a_moment() {
 #[test]
 fn esc_restores_the_page_the_clock_and_the_pause_after_a_visit() {
     let mut paused_visits = 0;
-    for mut speaker in speakers(Start::all(), 2, 23) {
+    for mut speaker in speakers(Start::all(), 2, 47) {
         for _ in 0..6 {
             let visit = speaker.pick(&VISITS);
             speaker.press_after(300, "Del");

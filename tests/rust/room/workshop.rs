@@ -261,6 +261,7 @@ fn letters(markup: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow: it exports a still of every stop of the talk"]
 fn a_phone_gets_a_still_of_every_stop_and_nothing_before_the_projector() {
     let mut room = Workshop::new(LessonState::built_in());
     assert!(room.get("/page").is_null(), "the join screen covers the first page");

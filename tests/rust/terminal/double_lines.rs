@@ -2,6 +2,7 @@
 
 use rustix::process::Signal;
 
+use crate::support::effort;
 use crate::terminal::session::{CTRL_C, CTRL_Z, FRAME_END, Session, each_at_once, wait_for};
 
 /// The replies of a terminal with this name, whose line in double size ends in this one of 120 columns.
@@ -95,14 +96,14 @@ fn g_switches_the_size() {
 fn another_page_or_screen_leaves_no_doubled_row_behind() {
     let mut session = start_in_double_size(Session::new());
     let headline = wait_for_double_size(&session);
-    for key in [b"?", b".", b"m"] {
+    for key in effort::sampled([b"?", b".", b"m"], 3) {
         press(&mut session, key);
         wait_for_normal_size(&session);
         press(&mut session, key);
         assert_eq!(wait_for_double_size(&session), headline);
     }
 
-    for page in 2..=5 {
+    for page in 2..=effort::either(5, 3) {
         // The steps reach the end of the page, where space turns it.
         session.send(&[b']'; 20]);
         session.send(b" ");

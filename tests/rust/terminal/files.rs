@@ -4,6 +4,7 @@ use std::fs;
 
 use rustix::process::Signal;
 
+use crate::support::effort;
 use crate::terminal::session::{CTRL_C, CTRL_S, RIGHT, Session, assert_exits, each_at_once, wait_for};
 
 #[test]
@@ -41,8 +42,10 @@ fn an_html_export_never_overwrites_a_file() {
     let mut session = Session::new().prelude(&start).arg("--strategy=naive-retry").arg("--fault=lost-ack").start();
     session.send(CTRL_S);
     wait_for("the file name", || session.screen().contains("retryscope-naive-retry-lost-ack-2.html"));
-    session.send(b"\x13");
-    wait_for("the next file name", || session.screen().contains("retryscope-naive-retry-lost-ack-3.html"));
+    if effort::is_thorough() {
+        session.send(CTRL_S);
+        wait_for("the next file name", || session.screen().contains("retryscope-naive-retry-lost-ack-3.html"));
+    }
     session.send(b"q");
     session.assert_exit(0);
     assert_eq!(fs::read_to_string(&page).expect("the first file"), "mine");

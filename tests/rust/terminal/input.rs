@@ -1,5 +1,6 @@
 //! Keys, mouse clicks, pastes and terminal reports.
 
+use crate::support::effort;
 use crate::terminal::session::{CTRL_C, END, FRAME, RIGHT, Session, each_at_once, wait_for};
 
 #[test]
@@ -74,7 +75,7 @@ fn ignored_input_draws_no_frame() {
 fn a_burst_of_keys_is_read_completely() {
     // More bytes than crossterm's read buffer holds.
     let mut session = Session::new().start();
-    let mut keys = b"\x1b[24~".repeat(600);
+    let mut keys = b"\x1b[24~".repeat(effort::either(600, 250));
     keys.push(b'q');
     session.send(&keys);
     session.assert_exit(0);

@@ -50,11 +50,14 @@ pub(crate) struct Session {
 }
 
 /// The program's output, and the emulated screen.
+#[derive(Default)]
 pub(crate) struct Output {
     bytes: Vec<u8>,
     /// How many bytes the emulator has processed.
     shown: usize,
     pub(crate) terminal: vt100::Parser,
+    /// The screen's text since its last change. A waiting test asks for it hundreds of times a second.
+    text: Option<String>,
 }
 
 impl Output {
@@ -66,6 +69,17 @@ impl Output {
         let whole = begun.unwrap_or(self.bytes.len()).max(self.shown);
         self.terminal.process(&self.bytes[self.shown..whole]);
         self.shown = whole;
+        self.text = None;
+    }
+
+    fn terminal_mut(&mut self) -> &mut vt100::Parser {
+        self.text = None;
+        &mut self.terminal
+    }
+
+    fn text(&mut self) -> String {
+        let read = || self.terminal.screen().contents().lines().map(str::trim_end).collect::<Vec<_>>().join("\n");
+        self.text.get_or_insert_with(read).clone()
     }
 }
 
@@ -90,7 +104,7 @@ impl Session {
             slave: Some(pair.slave),
             child: None,
             program: 0,
-            received: Arc::new(Mutex::new(Output { bytes: Vec::new(), shown: 0, terminal: vt100::Parser::default() })),
+            received: Arc::default(),
             pause_reading: Arc::default(),
             is_closing: Arc::default(),
             mode_before: String::new(),
@@ -267,14 +281,14 @@ impl Session {
         // The emulator panics at tiny sizes and uses too much memory at huge ones.
         let width = columns.clamp(80, 500).try_into().expect("a column");
         let height = rows.clamp(24, 200).try_into().expect("a row");
-        self.lock().terminal.screen_mut().set_size(height, width);
+        self.lock().terminal_mut().screen_mut().set_size(height, width);
         let master = self.master.as_ref().expect("an open window");
         master.resize(size(columns, rows)).expect("a resize");
     }
 
     /// Simulates output from another program.
     pub(crate) fn write_foreign_output(&self, text: &str) {
-        self.lock().terminal.process(text.as_bytes());
+        self.lock().terminal_mut().process(text.as_bytes());
     }
 
     /// Closes the terminal and returns the program's process ID.
@@ -296,7 +310,7 @@ impl Session {
 
     /// The screen's text without trailing spaces.
     pub(crate) fn screen(&self) -> String {
-        self.lock().terminal.screen().contents().lines().map(str::trim_end).collect::<Vec<_>>().join("\n")
+        self.lock().text()
     }
 
     pub(crate) fn received(&self) -> usize {

@@ -19,6 +19,7 @@ use retryscope_core::trace::Verdict;
 use serde_json::json;
 
 use super::{Counting, DeliveryId, Ledger};
+use crate::effort;
 use crate::evidence::{Assessment, Doubt, Expectation, Identity, Response};
 
 const TASKS: usize = 2;
@@ -196,7 +197,7 @@ impl Client {
 /// Checks every run of a client, and that the seeds lead both to a duplicate and to one effect for each task.
 fn check_runs(client: &Client, is_acceptable: impl Fn(Verdict, &Assessment) -> bool) {
     let mut truths = BTreeSet::new();
-    for seed in 0..SEEDS {
+    for seed in effort::sampled(0..SEEDS, 10) {
         let run = Run::simulate(seed, client);
         // If one task has both effects, `max` picks its `Duplicate` over the other's `Missing`.
         let truth = run.service.effects.into_iter().map(Verdict::of).max().expect("a task");

@@ -169,7 +169,7 @@ impl Case {
 #[test]
 fn verdicts_agree_with_the_servers_own_count() {
     let cases = std::env::var("RETRYSCOPE_CASES")
-        .map_or(crate::support::effort::count(DEFAULT_CASES), |cases| cases.parse().unwrap());
+        .map_or(crate::support::effort::either(DEFAULT_CASES, 25), |cases| cases.parse().unwrap());
     let mut verdicts = BTreeMap::new();
     let mut failures = Vec::new();
     for seed in (0..cases).chain(HARD_SEEDS.into_iter().filter(|seed| *seed >= cases)) {

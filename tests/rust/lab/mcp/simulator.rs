@@ -166,7 +166,7 @@ fn every_strategy_fault_and_contract_matches_the_simulator() {
             let contracts = &contracts;
             scope.spawn(move || {
                 let pairs = faults.iter().flat_map(|fault| contracts.iter().map(move |contract| (fault, contract)));
-                let (offset, step) = if crate::support::effort::is_thorough() { (0, 1) } else { (offset, 9) };
+                let (offset, step) = if crate::support::effort::is_thorough() { (0, 1) } else { (offset, 19) };
                 for (fault, contract) in pairs.skip(offset).step_by(step) {
                     let usual = Scenario::new(strategy.clone(), fault.clone());
                     assert_agreement(&Scenario { contract: contract.clone(), ..usual });

@@ -8,6 +8,7 @@ use retryscope_tools::lab::engine::Write;
 use super::groupings::{Counted, append};
 use super::*;
 use crate::lab::any_path;
+use crate::support::effort;
 
 /// A request as path, headers and body.
 type Step = (&'static str, &'static str, &'static str);
@@ -64,7 +65,7 @@ fn after_fault_free_run(fault: &str, steps: &[Step], key: &str, attempts: usize)
 
 #[test]
 fn the_count_moves_the_fault_on_to_the_write() {
-    for steps in &PAIRS {
+    for steps in effort::sampled(&PAIRS, 3) {
         for fault in ["lost-ack", "error-after"] {
             for (key, rows) in [("", 2), ("idempotency-key: k\r\n", 1)] {
                 let service = shop(fault, expecting_one());
@@ -82,7 +83,7 @@ fn the_count_moves_the_fault_on_to_the_write() {
 
 #[test]
 fn the_fault_free_run_keeps_the_fault_from_other_requests() {
-    for steps in PAIRS.iter().chain([&SAME_KIND]) {
+    for steps in effort::sampled(PAIRS.iter().chain([&SAME_KIND]), 7) {
         for (key, rows) in [("", 2), ("idempotency-key: k\r\n", 1)] {
             let (service, summary) = after_fault_free_run("lost-ack", steps, key, 2);
             assert_eq!((service.rows.lock().expect("no panic").len(), summary.result.attempts), (rows, 3), "{steps:?}");

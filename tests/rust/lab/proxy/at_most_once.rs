@@ -119,7 +119,7 @@ fn a_run_passes_only_if_no_task_repeats_and_the_report_is_true() {
         let stops_early = cases.clone().filter(|_| tasks != Tasks::One).map(|case| Case { continues: false, ..case });
         let runs = cases.chain(stops_early).flat_map(|case| REPORTS.map(|report| (case, report)));
         // Each fault has 12 runs, so this step varies the retry and the report too.
-        for (case, report) in effort::sampled(runs, 11) {
+        for (case, report) in effort::sampled(runs, 23) {
             let (summary, effects) = case.run(Some(&fault_free), report);
             let text = summary.text(None);
             let context = format!("{case:?}, effects {effects:?}\n{text}");

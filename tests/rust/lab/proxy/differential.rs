@@ -254,8 +254,9 @@ fn verdicts_agree_with_the_services_own_count() {
 }
 
 #[test]
+#[ignore = "slow: it runs each client twice, once with TLS"]
 fn generated_clients_get_the_same_verdicts_over_both_schemes() {
-    let seeds = seeds(if effort::is_thorough() { DEFAULT_CASES / 4 } else { QUICK_CASES });
+    let seeds = seeds(DEFAULT_CASES / 4);
 
     let pairs = on_threads(&seeds, |seed| {
         // The order of overlapping requests varies from run to run, and the verdict with it.
@@ -282,10 +283,10 @@ fn generated_clients_get_the_same_verdicts_over_both_schemes() {
 
 #[test]
 fn at_most_once_never_passes_a_duplicate_or_a_false_report() {
-    let cases = if effort::is_thorough() { DEFAULT_CASES / 4 } else { DEFAULT_CASES / 10 };
+    let cases = effort::either(DEFAULT_CASES / 4, 8);
     let passes = AtomicUsize::new(0);
     in_parallel([Report::Completed, Report::Failed, Report::UnknownEscalate], |report| {
-        for case in seeds(effort::count(cases)).map(Case::generate) {
+        for case in seeds(cases).map(Case::generate) {
             let fault_free =
                 Comparison::with_report(&Case { fault: "none", ..case }, None, None, Some(Report::Completed));
             // The run must not pass even if the run without a fault has already failed the table.
@@ -323,7 +324,7 @@ fn a_search_beside_a_running_copy_is_right_or_settled_by_the_advised_option() {
 #[test]
 fn a_rejected_retry_of_a_concurrent_task_is_right_or_names_the_option_that_settles_it() {
     let case = Case::generate(810_389);
-    for _ in 0..effort::count(100) {
+    for _ in 0..effort::either(100, 3) {
         let plain = Comparison::of(&case);
         let names_key = plain.summary.doubts.iter().any(|doubt| doubt.to_string().contains("Pass --key"));
         assert_eq!(plain.violation(), None, "{}", plain.summary.text(None));

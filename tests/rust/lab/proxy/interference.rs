@@ -85,6 +85,7 @@ fn a_redirect_to_the_kept_host_stays_in_the_lab() {
 }
 
 #[test]
+#[ignore = "slow: it uploads 6 MB"]
 fn an_upload_is_tested_like_any_write() {
     let service = Counted::open("lost-ack", expecting(1), |request, rows| {
         rows.push(request.body.len().to_string());

@@ -10,7 +10,6 @@ use serde_json::{Map, Value, json};
 
 use crate::lab::any_path::open;
 use crate::lab::sockets::{charges, exchange};
-use crate::support::effort;
 
 const FILE: &str = "id,amount,currency 1,4900,usd 2,1500,eur 3,250,gbp";
 
@@ -208,7 +207,7 @@ impl Attempt<'_> {
 }
 
 proptest! {
-    #![proptest_config(crate::support::generators::times(if effort::is_thorough() { 3_000 } else { 800 }))]
+    #![proptest_config(crate::support::generators::times_or(3_000, 40))]
 
     #[test]
     fn a_retry_passes_exactly_if_it_has_lost_nothing(pair in pairs()) {

@@ -88,7 +88,7 @@ fn retry_body(summary: &RunSummary) -> Value {
 }
 
 proptest! {
-    #![proptest_config(crate::support::generators::times(400))]
+    #![proptest_config(crate::support::generators::times_or(400, 15))]
 
     #[test]
     fn a_task_between_a_failure_and_its_retry_passes(tasks in tasks(), fault in select(vec!["lost-request", "unavailable"])) {

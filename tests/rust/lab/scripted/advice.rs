@@ -33,6 +33,7 @@ fn advised_options(run: &Run) -> BTreeMap<String, Option<String>> {
 
 /// A shortened delay is a problem only under `--at-most-once`, so the advice may come in two steps.
 #[test]
+#[ignore = "slow: it runs all faults up to three times for each client"]
 fn a_correct_client_passes_after_it_follows_the_advice() {
     let keyless = Policy::careful().with_timeout();
     let keyed = Policy { has_key: true, resends_after: vec![RESET, 500, 502, 503, 504], ..keyless.clone() };
@@ -48,8 +49,8 @@ fn a_correct_client_passes_after_it_follows_the_advice() {
         (&keyless, ""),
     ];
     thread::scope(|scope| {
-        scope.spawn(|| effort::sampled(with_side_requests(&keyed), 99).for_each(|policy| follow_first_advice(&policy)));
-        in_parallel(effort::sampled(cases, 7), |(policy, service)| follow_advice(policy, service));
+        scope.spawn(|| with_side_requests(&keyed).iter().for_each(follow_first_advice));
+        in_parallel(cases, |(policy, service)| follow_advice(policy, service));
     });
 }
 

@@ -13,13 +13,14 @@ fn needs_token() -> Policy {
 
 #[test]
 fn a_client_that_cannot_use_the_response_is_untested() {
-    for last_line in [None, Some("unknown".to_owned())] {
+    for last_line in effort::sampled([None, Some("unknown".to_owned())], 2) {
         let policy = Policy { last_line, ..needs_token() };
-        for options in [
+        let option_sets = [
             &["--faults", "none,lost-ack,error-after", "--expect", "1"][..],
             &["--faults", "lost-ack,none"],
             &["--faults", "none,lost-ack", "--match", "POST /charges"],
-        ] {
+        ];
+        for options in effort::sampled(option_sets, 2) {
             let options = [&["--any-path"], options].concat();
             let run = Run::of(&options, &policy);
             run.expect(1, "Save a response body");

@@ -139,12 +139,13 @@ fn random(seed: u16) -> TestRng {
 }
 
 #[test]
+#[ignore = "slow: it starts a room several times, and each start exports the lesson"]
 fn generated_edits_and_kills_keep_the_unchanged_votes_the_quizzes_and_the_levels() {
     let mut workshop = Workshop::killed("generated-edits", Lesson::with_twins(), 4);
     let (first_lesson, first_votes) = (workshop.lesson.clone(), workshop.votes.clone());
     let first_files = saved_files(&workshop.host);
 
-    for seed in effort::sampled(0..30_u16, 15) {
+    for seed in 0..30_u16 {
         let mut random = random(seed);
         for path in saved_files(&workshop.host).keys() {
             fs::remove_file(path).unwrap();
@@ -197,7 +198,7 @@ fn checkpoint_on(lesson: &Lesson, page: usize) -> Checkpoint {
 fn no_generated_edit_leads_from_any_page_to_an_unseen_answer() {
     let old = Lesson::with_twins();
     let old_state = old.state();
-    for seed in 0..effort::count(2_000_u16) {
+    for seed in 0..effort::either(2_000, 50) {
         let mut random = random(seed);
         let new = old.randomly_edited(&mut random);
         let new_state = new.state();
@@ -230,6 +231,7 @@ fn no_generated_edit_leads_from_any_page_to_an_unseen_answer() {
 }
 
 #[test]
+#[ignore = "slow: it starts a room several times, and each start exports the lesson"]
 fn each_corrected_option_keeps_the_page_and_gets_its_own_copy_of_the_earlier_state() {
     let first = Lesson::with_twins();
     let mut workshop = Workshop::killed("copies", first.clone(), 2);
@@ -254,6 +256,7 @@ fn each_corrected_option_keeps_the_page_and_gets_its_own_copy_of_the_earlier_sta
 }
 
 #[test]
+#[ignore = "slow: it starts a room several times, and each start exports the lesson"]
 fn nothing_is_dropped_if_the_earlier_state_cannot_be_set_aside() {
     let first = Lesson::with_twins();
     let mut workshop = Workshop::killed("no-copy", first.clone(), 2);
@@ -275,6 +278,7 @@ fn nothing_is_dropped_if_the_earlier_state_cannot_be_set_aside() {
 }
 
 #[test]
+#[ignore = "slow: it starts a room several times, and each start exports the lesson"]
 fn an_unrelated_lesson_at_the_same_path_inherits_nothing_and_discards_nothing() {
     let first = Lesson::with_twins();
     let mut workshop = Workshop::killed("unrelated", first.clone(), 2);
@@ -300,6 +304,7 @@ fn an_unrelated_lesson_at_the_same_path_inherits_nothing_and_discards_nothing() 
 }
 
 #[test]
+#[ignore = "slow: it starts a room several times, and each start exports the lesson"]
 fn a_lesson_is_the_same_by_all_its_questions_or_by_its_path_with_its_title_or_one_question() {
     let first = Lesson::with_twins();
     let mut workshop = Workshop::killed("identity", first.clone(), 1);
@@ -309,16 +314,13 @@ fn a_lesson_is_the_same_by_all_its_questions_or_by_its_path_with_its_title_or_on
     let mut reordered = first.clone();
     reordered.beats.swap(1, 3);
 
-    for (lesson, options, resumes) in effort::sampled(
-        [
-            (renamed(reordered), &["../moved.json"][..], true),
-            (first.reworded(1), &["../moved.json"], false),
-            (first.reworded(1), &["../lesson.json", "--short"], false),
-            (renamed(first.reworded(1)), &["../work/../lesson.json"], true),
-            (all_reworded, &["../lesson.json"], true),
-        ],
-        2,
-    ) {
+    for (lesson, options, resumes) in [
+        (renamed(reordered), &["../moved.json"][..], true),
+        (first.reworded(1), &["../moved.json"], false),
+        (first.reworded(1), &["../lesson.json", "--short"], false),
+        (renamed(first.reworded(1)), &["../work/../lesson.json"], true),
+        (all_reworded, &["../lesson.json"], true),
+    ] {
         for path in saved_files(&workshop.host).keys() {
             fs::remove_file(path).unwrap();
         }
@@ -335,6 +337,7 @@ fn a_lesson_is_the_same_by_all_its_questions_or_by_its_path_with_its_title_or_on
 }
 
 #[test]
+#[ignore = "slow: it starts a room several times, and each start exports the lesson"]
 fn a_match_by_questions_wins_over_a_newer_one_by_path() {
     let first = Lesson::with_twins();
     let mut workshop = Workshop::killed("best-match", first.clone(), 1);
@@ -352,6 +355,7 @@ fn a_match_by_questions_wins_over_a_newer_one_by_path() {
 }
 
 #[test]
+#[ignore = "slow: it starts a room several times, and each start exports the lesson"]
 fn a_workshop_that_was_abandoned_for_its_copy_never_resumes_again() {
     let first = Lesson::with_twins();
     let mut workshop = Workshop::killed("abandoned", first.clone(), 2);
@@ -436,6 +440,7 @@ fn the_first_screen_counts_the_votes_that_reworded_questions_keep() {
 }
 
 #[test]
+#[ignore = "slow: it starts a room several times, and each start exports the lesson"]
 fn twins_with_the_same_run_keep_their_votes_only_until_a_question_is_edited() {
     let mut first = Lesson::with_twins();
     let twin = lessons::Question { id: 2, ..first.question(1).unwrap().clone() };
@@ -453,6 +458,7 @@ fn twins_with_the_same_run_keep_their_votes_only_until_a_question_is_edited() {
 }
 
 #[test]
+#[ignore = "slow: it starts a room several times, and each start exports the lesson"]
 fn a_vote_that_is_resent_across_an_edit_of_an_option_is_refused() {
     let first = Lesson::with_twins();
     let mut workshop = Workshop::killed("resent", first.clone(), 1);
@@ -469,6 +475,7 @@ fn a_vote_that_is_resent_across_an_edit_of_an_option_is_refused() {
 }
 
 #[test]
+#[ignore = "slow: it starts a room several times, and each start exports the lesson"]
 fn a_vote_that_is_resent_across_rewordings_counts_once_until_an_option_changes() {
     let first = Lesson::with_twins();
     let mut workshop = Workshop::killed("resent-reworded", first.clone(), 1);

@@ -54,6 +54,7 @@ fn interrupt_and_start_again(host: &mut Host) {
 }
 
 #[test]
+#[ignore = "slow: it takes a quiz and restarts the room, and each start exports the lesson"]
 fn a_level_that_is_solved_after_the_second_quiz_outlasts_every_restart() {
     let (mut host, mut player) = workshop("level-after");
     finish_second_quiz(&mut host, &mut player.phone);
@@ -99,6 +100,7 @@ fn a_hand_that_is_counted_after_the_second_quiz_outlasts_a_restart() {
 }
 
 #[test]
+#[ignore = "slow: it takes a quiz and restarts the room, and each start exports the lesson"]
 fn a_level_counts_even_if_the_host_had_turned_back_to_an_answer_and_restarted() {
     let (mut host, mut player) = workshop("turned-back");
     finish_second_quiz(&mut host, &mut player.phone);
@@ -116,6 +118,7 @@ fn a_level_counts_even_if_the_host_had_turned_back_to_an_answer_and_restarted() 
 }
 
 #[test]
+#[ignore = "slow: it takes a quiz and restarts the room, and each start exports the lesson"]
 fn earlier_levels_and_hands_and_a_game_that_is_not_won_let_the_next_group_start_afresh() {
     let (mut host, mut player) = workshop("nothing-after");
     open_question_of_lesson(&mut host);
@@ -143,6 +146,7 @@ fn earlier_levels_and_hands_and_a_game_that_is_not_won_let_the_next_group_start_
 }
 
 #[test]
+#[ignore = "slow: it takes a quiz and restarts the room, and each start exports the lesson"]
 fn a_second_quiz_that_is_cleared_and_taken_again_ends_the_workshop() {
     let (mut host, mut player) = workshop("retaken");
     finish_second_quiz(&mut host, &mut player.phone);
@@ -192,6 +196,7 @@ fn a_workshop_that_is_quit_in_the_levels_resumes_although_nobody_has_solved_one(
 }
 
 #[test]
+#[ignore = "slow: it takes a quiz and restarts the room, and each start exports the lesson"]
 fn the_prompt_does_not_announce_the_end_of_a_workshop_that_has_continued() {
     let (mut host, mut player) = workshop("continued-prompt");
     finish_second_quiz(&mut host, &mut player.phone);
@@ -240,6 +245,7 @@ fn file_that_was_set_aside(host: &Host) -> String {
 }
 
 #[test]
+#[ignore = "slow: it takes a quiz and restarts the room, and each start exports the lesson"]
 fn the_next_workshop_knows_the_phones_but_has_none_of_their_votes_seats_or_unsent_taps() {
     let (mut host, mut player) = workshop("next-group");
     host.turn_to(QUIZ_BEFORE, 1);
@@ -265,6 +271,7 @@ fn the_next_workshop_knows_the_phones_but_has_none_of_their_votes_seats_or_unsen
 }
 
 #[test]
+#[ignore = "slow: it takes a quiz and restarts the room, and each start exports the lesson"]
 fn a_fresh_room_takes_the_cookies_of_an_ended_workshop_of_any_lesson_for_twelve_hours() {
     let (mut host, mut player) = workshop("cookie-age");
     finish_second_quiz(&mut host, &mut player.phone);

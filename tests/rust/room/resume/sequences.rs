@@ -156,8 +156,9 @@ fn wait_until_second_quiz_is_saved_at(host: &Host, page: Option<usize>) {
 }
 
 #[test]
+#[ignore = "slow: it restarts a room on every page of the review"]
 fn a_workshop_ends_only_if_the_host_quits_after_its_last_answer() {
-    for (seed, last_quit) in effort::sampled((0..).zip(Quit::ALL), 4) {
+    for (seed, last_quit) in (0..).zip(Quit::ALL) {
         let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[seed; 32]);
         let mut host = host_after_first_quiz(&format!("ending-{seed}"));
         assert!(is_second_quiz_compared(&mut host));
@@ -221,6 +222,7 @@ fn no_restart_brings_back_the_quiz_from_before_a_fresh_start() {
 }
 
 #[test]
+#[ignore = "slow: it takes two quizzes, and starts a room five times"]
 fn a_quiz_that_an_earlier_group_saves_only_after_the_fresh_start_is_ignored_too() {
     let [rehearsal, workshop, _] = COMMANDS;
     let mut host = host_after_first_quiz("late-save");

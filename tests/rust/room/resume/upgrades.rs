@@ -225,7 +225,7 @@ fn the_page_and_the_votes_follow_their_question_through_edits() {
     for workshop in effort::sampled(["6a7b9910-lesson-file", "4dd6dff7-lesson-file"], 2) {
         let (mut host, mut phone) = upgraded(&format!("edits-{workshop}"), workshop);
         let mut option = 1;
-        for (edit, page) in edits {
+        for (edit, page) in effort::sampled(edits, 2) {
             write_edited_lesson(&host, edit);
             host.start_again();
             host.wait_for(&format!("at page {page} of the lesson,"));

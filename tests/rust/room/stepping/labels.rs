@@ -91,6 +91,7 @@ fn is_stopped_by_gate(speaker: &Speaker, was_repeat: bool) -> bool {
 }
 
 #[test]
+#[ignore = "slow: it takes hundreds of presses to meet every label"]
 fn every_key_on_the_bar_does_what_its_label_says() {
     let mut tried = BTreeSet::new();
     for mut speaker in speakers(Start::all(), 3, 23) {

@@ -46,7 +46,7 @@ fn the_last_page_and_the_summary_of_exploration_have_the_same_text_and_table() {
 
 #[test]
 fn every_run_can_be_selected_stepped_through_and_left() {
-    for (index, mut scenario) in Scenario::presets().enumerate() {
+    for (index, mut scenario) in effort::sampled(Scenario::presets().enumerate(), 5) {
         scenario.task.id = retryscope::model::task::Name::new("invoice-7").expect("a name");
         let mut app = last_page();
         // The summary gives the pinned key its record.
@@ -139,9 +139,8 @@ fn every_question_from_the_audience_is_listed_and_leads_back_with_one_key() {
     let chapters = lesson().lesson_state().lesson.chapters.clone();
     let questions = &chapters[last_page().lesson_state().beat().chapter + 1..];
     assert!(questions.len() > 5);
-    let mut own_keys = "123456789".chars();
-    for (index, question) in questions.iter().enumerate() {
-        let own_key = own_keys.next().unwrap_or(' ');
+    for (index, question) in effort::sampled(questions.iter().enumerate(), 3) {
+        let own_key = "123456789".chars().nth(index).unwrap_or(' ');
         let label = format!("{own_key}  ");
         let keys = if index < 9 { format!("A {own_key}") } else { format!("A {}Enter", "↓ ".repeat(index)) };
         let mut app = last_page();

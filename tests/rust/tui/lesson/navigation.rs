@@ -51,7 +51,7 @@ fn screens_opened_over_a_page_return_to_it() {
             "s o j Esc Esc",
             "y y o",
         ],
-        3,
+        7,
     ) {
         press(&mut app, keys);
         assert!(screen(&app) != before, "{keys}");

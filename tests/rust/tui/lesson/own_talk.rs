@@ -44,8 +44,9 @@ fn assert_no_payment(app: &App, size: (u16, u16)) {
 }
 
 #[test]
+#[ignore = "slow: it retells the talk, and draws every page"]
 fn no_page_about_another_task_mentions_the_payment() {
-    for file in sampled([EMAIL, TICKET], 2) {
+    for file in [EMAIL, TICKET] {
         let scenario = Scenario::from_json(file).expect("a scenario");
         let mut all = String::new();
         each_page(lesson_from(&scenario, built_in_lesson()), |app| {
@@ -54,7 +55,7 @@ fn no_page_about_another_task_mentions_the_payment() {
                 return;
             }
             all += &text(&paint(app, (120, 40)));
-            for size in sampled([SIZE, (120, 40), (200, 55)], 3) {
+            for size in [SIZE, (120, 40), (200, 55)] {
                 assert_no_payment(app, size);
             }
             if is_question(app.lesson_state()) {
@@ -93,7 +94,7 @@ fn the_quiz_uses_the_task_of_the_lesson() {
 
 #[test]
 fn the_screens_over_a_page_use_the_task_of_the_lesson() {
-    for keys in sampled(["m ↓ Enter", "m ↓ Enter End", "s", "y", "e", "j", "j Enter", "j Enter Enter 1 Enter"], 2) {
+    for keys in sampled(["m ↓ Enter", "m ↓ Enter End", "s", "y", "e", "j", "j Enter", "j Enter Enter 1 Enter"], 5) {
         let mut app = own_talk(TICKET);
         press(&mut app, keys);
         app.finish_tasks();

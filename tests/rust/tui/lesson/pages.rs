@@ -97,7 +97,9 @@ fn shows_run(app: &App) -> bool {
 /// is the same for a question and for its answer.
 #[test]
 fn the_stage_stays_in_place_whatever_is_answered() {
-    let stages = |app: &App| [SIZE, (120, 40), (200, 55)].map(|size| Stage::of(app, size));
+    let stages = |app: &App| -> Vec<Stage> {
+        sampled([SIZE, (120, 40), (200, 55)], 3).map(|size| Stage::of(app, size)).collect()
+    };
     let first = stages(&lesson());
     for answer in sampled(["1", "2", "3"], 3) {
         let mut bottoms_of_question = None;
@@ -113,8 +115,8 @@ fn the_stage_stays_in_place_whatever_is_answered() {
                     let may_rise = lesson.beat().question.is_none() && stage.screen.contains("key of request");
                     assert!(stage.top == first.top || (may_rise && stage.top < first.top), "{}", stage.screen);
                 }
-                let bottoms = stages.each_ref().map(|stage| stage.bottom);
-                assert!(asked.is_none_or(|asked| asked == bottoms), "{}", stages[1].screen);
+                let bottoms: Vec<_> = stages.iter().map(|stage| stage.bottom).collect();
+                assert!(asked.is_none_or(|asked| asked == bottoms), "{}", stages[0].screen);
                 bottoms_of_question = is_question(lesson).then_some(bottoms);
             }
         });
@@ -205,7 +207,7 @@ fn a_lesson_with_overlong_text_can_still_be_presented() {
     let mut state = LessonState::new(lesson);
     state.room = true;
     each_page(start(state), |app| {
-        for size in [(44, 16), SIZE, (120, 40)] {
+        for size in sampled([(44, 16), SIZE, (120, 40)], 3) {
             let shown = text(&paint(app, size));
             assert!(shown.contains("lengthy") && shown.contains("help"), "{shown}");
         }

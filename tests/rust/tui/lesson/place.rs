@@ -86,9 +86,12 @@ fn a_prepared_question_in_the_middle_of_the_talk_keeps_the_place() {
 
 #[test]
 fn q_asks_first_after_the_first_page() {
-    for open in [lesson, with_closing_page] {
+    for open in effort::sampled([lesson, with_closing_page], 2) {
         each_page(open(), |app| {
             let (page, _) = app.lesson_state().page_number_and_count();
+            if !effort::is_thorough() && page % 4 != 1 {
+                return;
+            }
             if app.lesson_state().is_advanced() || page > 1 {
                 press_in_vain(app, "q");
                 assert!(screen(app).contains("Press q again to quit"), "{}", screen(app));

@@ -162,7 +162,7 @@ fn every_finished_page_with_a_run_offers_compare_unless_it_asks_a_question() {
         let offers_compare = has_run && !super::is_question(app.lesson_state());
         // The opening page needs a narrow bar for its ways to start.
         let widths: &[u16] = if app.lesson_state().is_title_page() { &[120] } else { &[60, 80, 120] };
-        for columns in widths {
+        for columns in effort::sampled(widths, 3) {
             let bar = row(&paint(app, (*columns, 24)), 23);
             assert_eq!(bar.contains("c compare"), offers_compare, "{}\n{bar}", screen(app));
         }

@@ -40,7 +40,7 @@ fn after_any_key_esc_or_a_page_key_returns_to_the_page() {
     let keys: Vec<String> = NAMED.split(' ').map(str::to_owned).chain(characters).collect();
     for (round, number) in sampled(1..=lesson().lesson_state().page_number_and_count().1, 14).enumerate() {
         let page = on_page(number);
-        for key in staggered(&keys, 3, round) {
+        for key in staggered(&keys, 7, round) {
             let returns_with = |way: &str| {
                 let mut app = reopened(&page);
                 // On the first and the last page, q quits at once.
@@ -74,7 +74,7 @@ fn esc_and_f5_in_any_order_leave_every_page_its_clock_and_its_votes_alone() {
     let mut check = |app: &mut App| {
         playing_pages += usize::from(app.is_animating());
         visits += 1;
-        if !crate::support::effort::is_thorough() && visits % 5 != 0 {
+        if !crate::support::effort::is_thorough() && visits % 13 != 0 {
             return;
         }
         let before = page_clock_and_votes(app);

@@ -107,7 +107,16 @@ fn rows_by_wait(diagram: &Diagram) -> Vec<Vec<WaitRow>> {
     rows.chunk_by(|one, next| one.from == next.from).map(<[WaitRow]>::to_vec).collect()
 }
 
+/// The default number of cases under `cargo thorough`, otherwise a quarter of it.
+fn config() -> ProptestConfig {
+    let is_thorough = std::env::var_os("RETRYSCOPE_THOROUGH").is_some_and(|value| !value.is_empty() && value != "0");
+    let all = ProptestConfig::default();
+    if is_thorough { all } else { ProptestConfig { cases: all.cases / 4, ..all } }
+}
+
 proptest! {
+    #![proptest_config(config())]
+
     #[test]
     fn time_never_decreases_downwards(trace in trace()) {
         for diagram in diagrams(&trace) {
