@@ -8,8 +8,9 @@
 //! | "Card charged. The address is invalid" | `PartialFailure` | Possible |
 //! | "Card charged, but the address is invalid" | `ConfirmedWork` | Likely |
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 
+use super::confirmed_work::confirms_work_before_but;
 use super::message::ErrorMessage;
 use crate::evidence::reader::phrases::{PhraseList, PhraseMatches};
 use crate::evidence::reader::{Reason, lines};
@@ -19,7 +20,7 @@ use crate::evidence::words;
 pub(super) fn classify(message: &ErrorMessage<'_>, explicit: Option<Reason>, tool: Option<&str>) -> Reason {
     // An explicit failure may be in quotation marks, as in `code 'ETIMEDOUT'`. The rules here skip such quoted words.
     let phrases = &message.unquoted_phrases;
-    if confirms_work_before_but(phrases) {
+    if confirms_work_before_but(message) {
         return Reason::ConfirmedWork;
     }
     if reports_finished_step(phrases) {
@@ -45,34 +46,6 @@ pub(super) fn classify(message: &ErrorMessage<'_>, explicit: Option<Reason>, too
     } else {
         Reason::OtherError
     }
-}
-
-/// Whether a word of confirmation comes directly before "but", and states a fact about the work.
-///
-/// | The error | Confirms work? |
-/// |---|---|
-/// | "The card was created but its label was not set" | Yes, because the negation comes later |
-/// | "The card was not created, but …", "The card hasn't been created, but …" | No |
-/// | "A card can be created, but …" | No |
-/// | "Connection OK, but …" | No |
-fn confirms_work_before_but(matches: &PhraseMatches) -> bool {
-    let words = &matches.words;
-    let listed_negations: HashSet<usize> = matches.word_ranges(PhraseList::Negation).flatten().collect();
-    let mut first_negation_of_clause = HashMap::new();
-    for (index, word) in words.iter().enumerate() {
-        // "Wasn't" is split into "wasn" and "t".
-        if listed_negations.contains(&index) || matches!(word.text.as_str(), "t" | "never") {
-            first_negation_of_clause.entry(word.clause).or_insert(index);
-        }
-    }
-
-    matches.word_ranges(PhraseList::Confirmation).any(|at| {
-        let confirmation = &words[at.start];
-        let precedes_but = words.get(at.end).is_some_and(|next| next.text == "but");
-        let follows_be = words[..at.start].last().is_some_and(|previous| previous.text == "be");
-        let is_negated = first_negation_of_clause.get(&confirmation.clause).is_some_and(|index| *index < at.start);
-        precedes_but && !follows_be && !is_negated && confirmation.text != "ok"
-    })
 }
 
 /// Whether a clause before the last reports a finished step, as in "refund issued; the address is invalid".

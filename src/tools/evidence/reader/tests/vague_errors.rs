@@ -172,6 +172,79 @@ fn a_confirmation_directly_before_but_confirms_work() {
 }
 
 #[test]
+fn the_new_objects_id_may_stand_between_the_confirmation_and_but() {
+    for confirmation in [
+        "Created issue #17",
+        "Created issue 17",
+        "Created issue # 17",
+        "Created #17",
+        "Created issue acme/shop#17",
+        "Created issue PROJ-17",
+        "Created issue 'PROJ-17'",
+        "Created issue **#17**",
+        "Created PROJ-17",
+        "Created pull request #17",
+        "Created a new pull request with the ID 17",
+        "Created address 17",
+        "Created customer cus_9sX2",
+        "Created order 3fa85f64-5717-4562-b3fc-2c963f66afa6",
+        "Committed 3fa85f6",
+        "Successfully created issue #17",
+        "Issue created with ID 17",
+        "Issue created with id: abc",
+        "Issue created with ID `abc`",
+        "Issue created successfully (id=17)",
+        "Issue created (#17)",
+        "Issue created (ID: 17)",
+        "Error executing tool pay: Created issue #17",
+    ] {
+        for but in [", but", " but", ". But", " - but"] {
+            let text = format!("{confirmation}{but} its label could not be set");
+            for reading in read_as_tool_result(&text, Flagged) {
+                assert_eq!(reading.reason, Reason::ConfirmedWork, "{text}");
+            }
+        }
+    }
+}
+
+#[test]
+fn nothing_but_an_id_may_stand_between_the_confirmation_and_but() {
+    for opening in [
+        "Sent 3",
+        "Sent 1 field",
+        "Sent only 3",
+        "Sent fields: 3",
+        "Sent 3 of 4",
+        "Sent 12MB",
+        "Sent file 3.5MB",
+        "Sent amount 900",
+        "Sent version 2",
+        "Sent base64",
+        "Sent date 2026-03-02",
+        "Sent field 'title'",
+        "Sent to channel #17",
+        "The page was updated by user 17",
+        "The page was updated by the user with ID 17",
+        "The page was created in 2019",
+        "The page was updated at 10:30",
+        "The page was updated 3 times",
+        "Created issue #17 in project 4",
+        "Could not get the created issue #17",
+        "The issue was not created with ID 17",
+        "The issue wasn't created (#17)",
+        "Already created issue #17",
+        "An issue can be created with ID 17",
+        "Connection OK (#17)",
+    ] {
+        let text = format!("{opening}, but the name is invalid");
+        for reading in read_as_tool_result(&text, Flagged) {
+            assert_eq!(reading.kind, ResponseKind::OrdinaryError, "{text}");
+            assert_ne!(reading.reason, Reason::ConfirmedWork, "{text}");
+        }
+    }
+}
+
+#[test]
 fn a_confirmation_that_is_negated_or_only_possible_confirms_no_work() {
     for text in [
         "The card was not created, but its name is invalid",
