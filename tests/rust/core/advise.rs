@@ -919,3 +919,30 @@ fn judging_an_unsafe_policy_gives_no_safe_recommendation() {
     let naive = Scenario::from_json(r#"{"strategy": "naive-retry", "fault": "none"}"#).unwrap();
     assert!(!judge(&naive).is_recommendation_safe());
 }
+
+#[test]
+fn the_advice_names_the_services_fix_if_the_files_own_fault_leaves_a_key_locked() {
+    struct Case {
+        key: &'static str,
+        recorded: &'static str,
+        fault: &'static str,
+        requests: usize,
+    }
+    let stand_in = judge(&default_scenario(Contract::default()));
+    for Case { key, recorded, fault, requests } in [
+        Case { key: "per-intent", recorded: "before", fault: "service-crash", requests: 1 },
+        Case { key: "pinned", recorded: "before", fault: "service-crash", requests: 1 },
+        // Only the recommended client finds the key locked.
+        Case { key: "per-attempt", recorded: "before", fault: "service-crash", requests: 1 },
+        Case { key: "per-intent", recorded: "after", fault: "service-crash", requests: 1 },
+        Case { key: "per-intent", recorded: "before", fault: "lost-ack", requests: 0 },
+        Case { key: "per-intent", recorded: "with-effect", fault: "service-crash", requests: 0 },
+    ] {
+        let file = json!({ "strategy": { "key": key }, "contract": { "recorded": recorded }, "fault": fault });
+        let run = RunSpec::from_json(&file.to_string()).unwrap();
+
+        let text = stand_in.for_equivalent_run(run).ticket().text();
+
+        assert_eq!(text.matches("save each key atomically with its effect").count(), requests, "{file}\n{text}");
+    }
+}
