@@ -9,6 +9,7 @@ use retryscope_core::model::{Contract, Scenario};
 use super::input;
 use super::output::{EXIT_OK, Failure, print, with_lf_line_endings};
 use super::presets::preset_parser;
+pub(super) use super::tools::{Clock, SystemClock};
 use super::tools::{guard, import, lab, lab_fault_names, probe};
 use super::values::{CiFormat, Format, LookOptions, SetOptions, SummaryFormat, Which};
 use super::{
@@ -160,7 +161,7 @@ pub(super) enum ScenarioSubcommand {
 
 impl Command {
     /// Runs the command and returns its exit status.
-    pub(super) fn run(self) -> Result<u8, Failure> {
+    pub(super) fn run(self, guard_clock: &'static dyn Clock) -> Result<u8, Failure> {
         let printed = |text: String| print(&text).map(|()| EXIT_OK);
         match self {
             Self::Summary { selected, file, contract, scenario, format } => {
@@ -189,7 +190,7 @@ impl Command {
             Self::Lab(args) => lab::open(&args),
             Self::Probe(args) => probe::run(&args),
             Self::Import(args) => import::run(&args),
-            Self::Guard(args) => guard::run(&args),
+            Self::Guard(args) => guard::run(&args, guard_clock),
             Self::Starter(args) => starter::run(&args),
             Self::Study { format } => printed(commands::study(format)),
             Self::Export(args) => args.write().map(|()| EXIT_OK),

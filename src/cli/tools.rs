@@ -6,4 +6,5 @@ pub mod lab;
 pub(super) mod probe;
 
 pub(super) use retryscope_tools::evidence::secrets::mask_text;
+pub(super) use retryscope_tools::guard::{Clock, SystemClock};
 pub(super) use retryscope_tools::lab::faults::names as lab_fault_names;

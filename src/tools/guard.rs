@@ -35,7 +35,7 @@
 //! - `environment`: tells sets of environment variables apart without storing their values.
 //! - `tool_kind`: guesses from a tool's name how harmful a repeat is.
 //! - `record`: a journalled call and its state changes. Pure.
-//! - `clock`: the time, which a test can stop.
+//! - `clock`: the source of time, which the caller passes in.
 //! - `decision`: what to do with a new call, given the earlier ones. `decision::sharing` has the one rule for answering
 //!   a call with another call's result, and `decision::warning_table` chooses the warning. Pure.
 //! - `store`, `journal`: transactions on records, and their implementation in `SQLite`.
@@ -64,6 +64,7 @@ mod store;
 mod tool_kind;
 mod tools;
 
+pub use clock::{Clock, SystemClock};
 pub use error::Error;
 pub use error::journal_option;
 pub use journal::journal_path;

@@ -57,6 +57,7 @@ const TOOLS: Layers = Layers {
     crate_root: "src/tools",
     parent: "",
     order: &[
+        &["effort"],
         &["evidence", "process"],
         &["http"],
         &["mcp"],

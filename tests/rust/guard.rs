@@ -20,6 +20,7 @@ mod repeated_warning;
 mod resolved_too_early;
 mod retries;
 mod slow_replies;
+mod stopped_clock;
 mod tasks;
 mod transport;
 mod unreadable;

@@ -9,7 +9,7 @@ use clap::{Args, Subcommand};
 use retryscope_core::model::Text;
 use retryscope_core::model::text::fit;
 use retryscope_core::report::json;
-use retryscope_tools::guard::{self, Options, Resolution, UnresolvedCall, WAIT_BEFORE_CHECK, journal_option};
+use retryscope_tools::guard::{self, Clock, Options, Resolution, UnresolvedCall, WAIT_BEFORE_CHECK, journal_option};
 use serde::Serialize;
 
 use crate::cli::input;
@@ -79,15 +79,15 @@ struct ResolutionFlags {
     not_applied: bool,
 }
 
-pub(in crate::cli) fn run(args: &GuardArgs) -> Result<u8, Failure> {
+pub(in crate::cli) fn run(args: &GuardArgs, clock: &'static dyn Clock) -> Result<u8, Failure> {
     let journal = guard::journal_path(args.journal.as_deref()).map_err(|error| error.to_string())?;
     let result = match &args.command {
-        Some(GuardSubcommand::List { format }) => list(&journal, args.journal.is_none(), *format),
-        Some(GuardSubcommand::Resolve { ids, flags }) => resolve(&journal, ids, flags),
+        Some(GuardSubcommand::List { format }) => list(&journal, args.journal.is_none(), *format, clock),
+        Some(GuardSubcommand::Resolve { ids, flags }) => resolve(&journal, ids, flags, clock),
         None => {
             // From now on, this holds the number of the latest termination signal, such as Ctrl-C.
             let signal = retryscope_platform::signals::record_termination();
-            return Ok(guard::serve(&args.options, &journal, &signal).map_err(|error| error.to_string())?);
+            return Ok(guard::serve(&args.options, &journal, &signal, clock).map_err(|error| error.to_string())?);
         }
     };
     let text = result.map_err(|error| error.to_string())?;
@@ -95,14 +95,19 @@ pub(in crate::cli) fn run(args: &GuardArgs) -> Result<u8, Failure> {
     Ok(EXIT_OK)
 }
 
-fn list(journal: &Path, is_default_journal: bool, format: Format) -> Result<String, guard::Error> {
+fn list(
+    journal: &Path,
+    is_default_journal: bool,
+    format: Format,
+    clock: &'static dyn Clock,
+) -> Result<String, guard::Error> {
     #[derive(Serialize)]
     struct List {
         calls: Vec<UnresolvedCall>,
     }
 
     // A journal that does not exist reads as empty.
-    let calls = guard::unresolved(journal)?;
+    let calls = guard::unresolved(journal, clock)?;
     if !journal.exists() {
         warn(&format!("{}: there is no journal yet; if the guard uses another, pass --journal", input::shown(journal)));
     }
@@ -147,9 +152,14 @@ fn describe(call: &UnresolvedCall) -> String {
     text + "\n"
 }
 
-fn resolve(journal: &Path, ids: &[i64], flags: &ResolutionFlags) -> Result<String, guard::Error> {
+fn resolve(
+    journal: &Path,
+    ids: &[i64],
+    flags: &ResolutionFlags,
+    clock: &'static dyn Clock,
+) -> Result<String, guard::Error> {
     let resolution = if flags.applied { Resolution::Applied } else { Resolution::NotApplied };
-    let unanswered_ids = guard::resolve_all(journal, ids, resolution)?;
+    let unanswered_ids = guard::resolve_all(journal, ids, resolution, clock)?;
     if flags.not_applied {
         for id in unanswered_ids {
             warn(&format!("the server has not responded to call {id}, so it may still take effect"));

@@ -44,6 +44,8 @@ pub(super) struct DecisionInput<'a> {
     pub(super) client_timeout_micros: i64,
     /// Whether there is time to wait for the end of another call.
     pub(super) has_time_to_wait: bool,
+    /// The same for the shorter wait for a call on another server.
+    pub(super) has_time_to_wait_for_failover: bool,
     /// The call that this request has already waited for, without getting a result that it could use. This is `None`
     /// unless the guard is deciding on the request a second time.
     pub(super) already_awaited_call: Option<CallId>,
@@ -60,13 +62,18 @@ impl DecisionInput<'_> {
             return decision;
         }
 
-        // 2. Withhold any other request that may be a retry, such as "Hi" after a timeout, or "Hello" after "disk
+        // 2. The client may have just cancelled the same call to another server, whose guard has yet to record that.
+        if self.has_time_to_wait_for_failover && earlier_calls.iter().any(|earlier| self.may_be_failing_over(earlier)) {
+            return Decision::Wait;
+        }
+
+        // 3. Withhold any other request that may be a retry, such as "Hi" after a timeout, or "Hello" after "disk
         //    full".
         if let Some(decision) = self.withhold_possible_retry(earlier_calls) {
             return decision;
         }
 
-        // 3. The client wants a new write.
+        // 4. The client wants a new write.
         Decision::SendAsNewWrite(self.predecessors(&repeated_calls))
     }
 

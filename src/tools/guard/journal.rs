@@ -17,7 +17,7 @@ use rusqlite::{Connection, TransactionBehavior};
 use self::liveness::Liveness;
 pub(super) use self::server::{ServerIdentity, working_directory_id};
 pub(super) use self::table::CallsTable;
-use super::clock::{self, now};
+use super::clock::Clock;
 use super::error::{Error, ErrorKind, JournalError};
 use super::record::GuardProcessId;
 use super::store::{Durability, JournalStore, JournalTable, Result};
@@ -47,6 +47,7 @@ pub(super) struct Journal {
     /// Stays set once the file has vanished. A new file would lack the earlier calls, and let their retries through.
     is_deleted: bool,
     lock_timeout: Duration,
+    clock: &'static dyn Clock,
 }
 
 #[derive(Debug)]
@@ -59,19 +60,25 @@ struct OpenJournal {
 }
 
 impl Journal {
-    pub(super) fn for_guard(path: &Path, server: ServerIdentity, process: GuardProcessId) -> Self {
-        Self { server, process: Some(process), ..Self::for_review(path) }
+    pub(super) fn for_guard(
+        path: &Path,
+        server: ServerIdentity,
+        process: GuardProcessId,
+        clock: &'static dyn Clock,
+    ) -> Self {
+        Self { server, process: Some(process), ..Self::for_review(path, clock) }
     }
 
     /// The journal for `guard list` and `guard resolve`, which belong to no server.
-    pub(super) fn for_review(path: &Path) -> Self {
+    pub(super) fn for_review(path: &Path, clock: &'static dyn Clock) -> Self {
         Self {
             path: path.to_owned(),
             server: ServerIdentity::default(),
             process: None,
             open: None,
             is_deleted: false,
-            lock_timeout: clock::timeout(LOCK_TIMEOUT),
+            lock_timeout: clock.timeout(LOCK_TIMEOUT),
+            clock,
         }
     }
 
@@ -84,7 +91,7 @@ impl Journal {
     ) -> Result<T> {
         let result = self.open_and_transact(durability, work);
         let is_locked = matches!(result, Err(JournalError::Locked));
-        self.lock_timeout = clock::timeout(if is_locked { LOCK_RETRY_TIMEOUT } else { LOCK_TIMEOUT });
+        self.lock_timeout = self.clock.timeout(if is_locked { LOCK_RETRY_TIMEOUT } else { LOCK_TIMEOUT });
         result
     }
 
@@ -117,20 +124,24 @@ impl Journal {
         if let Some(process) = self.process {
             open.liveness.mark_alive(process)?;
         }
-        let result =
-            work(&mut CallsTable { connection: &transaction, server: &self.server, liveness: &open.liveness })?;
+        let result = work(&mut CallsTable {
+            connection: &transaction,
+            server: &self.server,
+            liveness: &open.liveness,
+            clock: self.clock,
+        })?;
         transaction.commit()?;
         Ok(result)
     }
 
     pub(super) fn purge_expired(&mut self) -> Result<()> {
-        let deleted = self.with_calls_table(Durability::SurvivesProcessCrash, |calls| calls.delete_expired(now()))?;
+        let deleted = self.with_calls_table(Durability::SurvivesProcessCrash, |calls| calls.delete_expired())?;
         if let Some(open) = &self.open
             && deleted > 0
         {
             // Clear the write-ahead log, which still has the deleted arguments, because they may be private. If the log
             // is busy now, a later purge clears it.
-            open.connection.busy_timeout(clock::timeout(LOCK_RETRY_TIMEOUT))?;
+            open.connection.busy_timeout(self.clock.timeout(LOCK_RETRY_TIMEOUT))?;
             open.connection.execute_batch("PRAGMA wal_checkpoint(TRUNCATE)")?;
         }
         Ok(())
@@ -143,8 +154,8 @@ impl Journal {
             && self.open.is_some()
         {
             _ = self.with_calls_table(Durability::SurvivesProcessCrash, |calls| {
-                calls.delete_expired(now())?;
-                calls.delete_finished_calls_on_exit(process, now())
+                calls.delete_expired()?;
+                calls.delete_finished_calls_on_exit(process)
             });
         }
     }
@@ -177,6 +188,12 @@ impl JournalStore for Journal {
     fn read<T>(&self, work: impl FnOnce(&dyn JournalTable) -> Result<T>) -> Option<T> {
         // Opening the file may have to wait, so that is left to the next transaction.
         let open = self.open.as_ref()?;
-        work(&CallsTable { connection: &open.connection, server: &self.server, liveness: &open.liveness }).ok()
+        work(&CallsTable {
+            connection: &open.connection,
+            server: &self.server,
+            liveness: &open.liveness,
+            clock: self.clock,
+        })
+        .ok()
     }
 }

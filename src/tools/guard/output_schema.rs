@@ -35,7 +35,7 @@ use serde_json::Value;
 use self::dialect::{Dialect, Draft};
 use self::rewrite::rewrite;
 use self::validator::{Validator, Validity};
-use super::clock;
+use super::clock::Clock;
 
 /// Enough for the deepest JSON under the deepest schema that [`rewrite()`] accepts. Only the used part takes memory.
 const STACK_BYTES: usize = 128 * 1024 * 1024;
@@ -82,8 +82,8 @@ impl OutputSchema {
     }
 
     /// The content is `SdkMayThrow` if the validation thread cannot start, or panics.
-    pub(super) fn check(&self, content: &Value) -> Conformance {
-        self.check_within(content, clock::timeout(TIME_MAX))
+    pub(super) fn check(&self, content: &Value, clock: &dyn Clock) -> Conformance {
+        self.check_within(content, clock.timeout(TIME_MAX))
     }
 
     fn check_within(&self, content: &Value, time_max: Duration) -> Conformance {

@@ -35,13 +35,13 @@ use self::relayed_writes::OpenRelayedWrites;
 use self::task_outcome::BackgroundTaskSchemas;
 use self::tasks::BackgroundTaskRequest;
 use self::transport::{Event, Peer, Transport};
-use super::clock::{self, now};
+use super::clock::Clock;
 use super::coordinator::{Coordinator, ProxyAction, ReplyContent, ReplyReceipt, SendId, Settings};
 use super::environment::Environment;
 use super::error::{Error, ErrorKind, printable_path};
 use super::journal::{Journal, ServerIdentity, working_directory_id};
 use super::options::Options;
-use super::record::{Client, Timestamp};
+use super::record::{Client, SECOND, Timestamp};
 use super::reply::{Reply, ReplyComposer, wording};
 use super::request::{ToolRequest, random_i64};
 use super::tool_kind::ToolKind;
@@ -51,26 +51,27 @@ use super::tools::ToolCatalog;
 const OPEN_CALLS_MAX: usize = 256;
 /// Several guard processes can share the journal. This is how often a waiting request looks there for their changes.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// How often the journal is checked for two things: a call that a person has stopped through another guard, and the
-/// outcome of a call that the user is being asked about.
+/// How often the journal is checked for a call that a person has stopped through another guard, for the outcome of a
+/// call that the user is being asked about, and for the need to purge it.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
-const PURGE_INTERVAL: Duration = Duration::from_secs(10);
+const PURGE_INTERVAL: i64 = 10 * SECOND;
 
 /// Runs the guard until the client leaves, the server exits or `signal` holds a signal's number.
 ///
 /// Returns the exit status: the server's if it exits first, and 128 plus the number after a signal.
-pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize) -> Result<u8, Error> {
+pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize, clock: &'static dyn Clock) -> Result<u8, Error> {
     options.check()?;
-    clock::follow_journal(journal);
     let environment = Environment::new(std::env::vars_os(), random_i64());
     let settings = options.settings(Client { process: random_i64(), directory: working_directory_id(), environment });
     let mut proxy = Proxy {
         options,
         settings,
+        clock,
+        purged_at: clock.now(),
         signal,
         journal_path: journal,
-        transport: Transport::start(&options.command).map_err(ErrorKind::Server)?,
-        journal: Journal::for_guard(journal, ServerIdentity::new(&options.command), settings.client.process),
+        transport: Transport::start(&options.command, clock).map_err(ErrorKind::Server)?,
+        journal: Journal::for_guard(journal, ServerIdentity::new(&options.command), settings.client.process, clock),
         coordinator: Coordinator::new(settings),
         handshake_client_name: None,
         tool_catalog: ToolCatalog::default(),
@@ -98,6 +99,7 @@ pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize) -> Result<
 struct Proxy<'a> {
     options: &'a Options,
     settings: Settings,
+    clock: &'static dyn Clock,
 
     // The connections.
     transport: Transport,
@@ -115,6 +117,8 @@ struct Proxy<'a> {
     // The guarded calls.
     journal: Journal,
     journal_path: &'a Path,
+    /// When this guard last deleted the journal's expired calls.
+    purged_at: Timestamp,
     coordinator: Coordinator<Rc<ToolRequest>>,
     /// The sends that have no response yet, by the id that the guard chose. The client's id would not be unique,
     /// because a client may reuse the id of a request that it has cancelled.
@@ -168,9 +172,9 @@ impl Proxy<'_> {
     /// Handles messages and timers until `condition` fails, the time is up, or the server closes its output.
     fn relay_while(&mut self, timeout: Duration, condition: impl Fn(&mut Self) -> bool) {
         let started = Instant::now();
-        let [mut polled_at, mut journal_checked_at, mut purged_at] = [started; 3];
+        let [mut polled_at, mut journal_checked_at] = [started; 2];
         self.is_idle = false;
-        while self.is_server_output_open && condition(self) && started.elapsed() < clock::timeout(timeout) {
+        while self.is_server_output_open && condition(self) && started.elapsed() < self.clock.timeout(timeout) {
             let event = self.transport.receive(POLL_INTERVAL);
             self.is_idle = event.is_none();
             match event {
@@ -197,13 +201,19 @@ impl Proxy<'_> {
                 let cancellation_reason = None;
                 self.cancel_stopped_calls_at_server(cancellation_reason);
                 self.close_settled_questions();
+                self.purge_if_due();
                 journal_checked_at = Instant::now();
             }
-            if purged_at.elapsed() >= clock::timeout(PURGE_INTERVAL) {
-                // If the journal is broken, the next guarded call reports that.
-                _ = self.journal.purge_expired();
-                purged_at = Instant::now();
-            }
+        }
+    }
+
+    fn purge_if_due(&mut self) {
+        let now = self.clock.now();
+        // The clock may also have been set back.
+        if (now - self.purged_at).abs() >= PURGE_INTERVAL {
+            // If the journal is broken, the next guarded call reports that.
+            _ = self.journal.purge_expired();
+            self.purged_at = now;
         }
     }
 
@@ -215,18 +225,18 @@ impl Proxy<'_> {
     /// and the shutdown then calls this method.
     fn disconnect_client(&mut self) {
         self.is_client_open = false;
-        self.coordinator.note_client_disconnected(&mut self.journal, now());
+        self.coordinator.note_client_disconnected(&mut self.journal, self.clock.now());
     }
 
     fn submit(&mut self, request: Rc<ToolRequest>) {
         let id = request.message.id().to_string();
         let new_request = request.to_new_request(self.options, self.handshake_client_name.as_deref());
-        let action = self.coordinator.submit(&mut self.journal, id, request, new_request, now());
+        let action = self.coordinator.submit(&mut self.journal, id, request, new_request, self.clock.now());
         self.perform(action);
     }
 
     fn reconsider_waiting_requests(&mut self) {
-        let actions = self.coordinator.reconsider_waiting_requests(&mut self.journal, now());
+        let actions = self.coordinator.reconsider_waiting_requests(&mut self.journal, self.clock.now());
         self.perform(actions);
     }
 
@@ -240,7 +250,7 @@ impl Proxy<'_> {
 
                     let id = self.new_guard_request_id();
                     self.transport.send_to_server(request.line_for_server(&id, &arguments, key.as_deref()));
-                    let response_overdue_at = self.settings.response_overdue_at(now());
+                    let response_overdue_at = self.settings.response_overdue_at(self.clock.now());
                     let send = OpenSend {
                         send_id,
                         request,
@@ -268,13 +278,17 @@ impl Proxy<'_> {
         if let Some(line) = wording::log_line(&content, request.tool_name(), self.journal_path) {
             log_problem(&line);
         }
-        ReplyComposer { request, journal_path: self.journal_path }.compose(content)
+        self.composer(request).compose(content)
+    }
+
+    fn composer<'a>(&'a self, request: &'a ToolRequest) -> ReplyComposer<'a> {
+        ReplyComposer { request, journal_path: self.journal_path, now: self.clock.now() }
     }
 
     fn write_and_record_reply(&mut self, reply: Reply, receipt: ReplyReceipt) {
         // Take the time first. The client may read the reply and make its next call before `send_to_client` returns,
         // and that call must count as later than the reply.
-        let replied_at = now();
+        let replied_at = self.clock.now();
         let was_written = self.send_to_client(reply.line);
 
         // The content may be the handle of a background task. A client that does not support tasks gets an error

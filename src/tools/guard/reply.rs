@@ -18,6 +18,7 @@ pub(super) use self::wording::quote_result;
 use super::coordinator::{CallLabel, ReplyContent};
 use super::error::printable_path;
 use super::outcome::response_text;
+use super::record::Timestamp;
 use super::request::ToolRequest;
 use super::review::WAIT_BEFORE_CHECK;
 use super::tools::SyntheticResultShape;
@@ -51,6 +52,8 @@ impl Reply {
 pub(super) struct ReplyComposer<'a> {
     pub(super) request: &'a ToolRequest,
     pub(super) journal_path: &'a Path,
+    /// A reply says how long ago an earlier call was sent.
+    pub(super) now: Timestamp,
 }
 
 impl ReplyComposer<'_> {
@@ -65,12 +68,14 @@ impl ReplyComposer<'_> {
             }
             // Only a call that a person has resolved has no stored response.
             ReplyContent::Replay(call, None) => self.confirmed_by_person(call),
-            ReplyContent::NoResponse { label, why_unreadable } => self.error(&wording::no_response_text(label, why_unreadable.as_deref(), self.journal_path)),
+            ReplyContent::NoResponse { label, why_unreadable } => {
+                self.error(&wording::no_response_text(label, why_unreadable.as_deref(), self.journal_path, self.now))
+            }
             ReplyContent::RefusedUntilResolved(blocking_call) => {
-                self.error(&wording::refusal_text(&blocking_call, self.journal_path))
+                self.error(&wording::refusal_text(&blocking_call, self.journal_path, self.now))
             }
             ReplyContent::WithheldWithWarning(blocking_calls) => {
-                self.error(&wording::warning_text(&blocking_calls, self.journal_path))
+                self.error(&wording::warning_text(&blocking_calls, self.journal_path, self.now))
             }
             ReplyContent::EndedElsewhereAndDeleted => self.error(&format!(
                 "{CALL_NOT_SENT}. The same call has ended in another session, and its result is no longer \
@@ -119,12 +124,12 @@ impl ReplyComposer<'_> {
             && !self.request.accepts_background_task()
         {
             let task = quote_result(task);
-            let opening = not_sent_because_same_as(call, &format!("is still running as task {task}"));
+            let opening = self.not_sent_because_same_as(call, &format!("is still running as task {task}"));
             let text = format!("{opening} Tell the user that it is in progress.");
             return Reply { line: self.error(&text), conveys_content: false };
         }
 
-        let opening = not_sent_because_same_as(call, status_phrase);
+        let opening = self.not_sent_because_same_as(call, status_phrase);
         let is_tool_result = task.is_none() && result["content"].is_array();
         if is_tool_result && self.request.requires_background_task() {
             let quoted = quote_result(&response_text(response));
@@ -141,7 +146,7 @@ impl ReplyComposer<'_> {
     /// Says that the earlier call took effect, although it has no stored result. The reply is a success if the guard
     /// can make up one that the client accepts, and otherwise an error with the same text.
     fn confirmed_by_person(&self, call: CallLabel) -> String {
-        let opening = not_sent_because_same_as(call, CONFIRMED_BY_PERSON);
+        let opening = self.not_sent_because_same_as(call, CONFIRMED_BY_PERSON);
         let text = format!("{opening} Its result is not available. Do not repeat it. Tell the user that it is done.");
         if self.request.requires_background_task() {
             return self.error(&text);
@@ -163,10 +168,11 @@ impl ReplyComposer<'_> {
         }
         rpc::result(self.request.message.id(), &result).to_string()
     }
-}
 
-fn not_sent_because_same_as(call: CallLabel, status_phrase: &str) -> String {
-    format!("{CALL_NOT_SENT}, because it is the same as call {}, which {status_phrase}.", cite_call(call))
+    fn not_sent_because_same_as(&self, call: CallLabel, status_phrase: &str) -> String {
+        let call = cite_call(call, self.now);
+        format!("{CALL_NOT_SENT}, because it is the same as call {call}, which {status_phrase}.")
+    }
 }
 
 /// Marks a result as a replay: in `_meta` for programs, and with a last text block for the model. An error gets

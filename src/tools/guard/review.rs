@@ -11,11 +11,11 @@ use serde::{Serialize, Serializer};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::clock::{self, now};
+use super::clock::Clock;
 use super::error::{Error, ErrorKind, JournalError};
 use super::journal::{CallsTable, Journal};
 use super::outcome::response_text;
-use super::record::{CallId, Record, RecordChange, Resolution, State};
+use super::record::{CallId, Record, RecordChange, Resolution, State, Timestamp};
 use super::store::{self, Durability, JournalTable as _, JournalUpdate, RecordSelector};
 use crate::evidence::json_text;
 use crate::evidence::secrets::Masker;
@@ -77,19 +77,19 @@ impl Serialize for JsonText {
 }
 
 /// The unresolved calls of all servers, oldest first. A journal that does not exist has none.
-pub fn unresolved(journal: &Path) -> Result<Vec<UnresolvedCall>, Error> {
-    let unresolved_calls = purge_and_transact_if_exists(journal, |calls| {
-        calls.unresolved()?.into_iter().map(|record| describe(calls, record)).collect()
+pub fn unresolved(journal: &Path, clock: &'static dyn Clock) -> Result<Vec<UnresolvedCall>, Error> {
+    let unresolved_calls = purge_and_transact_if_exists(journal, clock, |calls| {
+        calls.unresolved()?.into_iter().map(|record| describe(calls, record, clock.now())).collect()
     })?;
     Ok(unresolved_calls.unwrap_or_default())
 }
 
-fn describe(calls: &CallsTable<'_>, record: Record) -> store::Result<UnresolvedCall> {
+fn describe(calls: &CallsTable<'_>, record: Record, now: Timestamp) -> store::Result<UnresolvedCall> {
     let payload = calls.payload(record.id)?;
     let sent_at = DateTime::from_timestamp_micros(record.started_at).ok_or(JournalError::Corrupt)?;
     let call = UnresolvedCall {
         id: record.id.to_string(),
-        state: match record.state_at(now(), |process| calls.is_process_alive(process)) {
+        state: match record.state_at(now, |process| calls.is_process_alive(process)) {
             State::Running | State::BackgroundTask => "running",
             // The server has responded without an error. Such a call is listed only under `--strict`, until the client
             // has seen that response.
@@ -136,18 +136,23 @@ fn without_secrets(mut call: UnresolvedCall) -> store::Result<UnresolvedCall> {
 ///
 /// [`Resolution::NotApplied`] is refused if the server has reported a call's success. To overrule the server, resolve
 /// the call as [`Resolution::Applied`] first.
-pub fn resolve_all(journal: &Path, ids: &[i64], resolution: Resolution) -> Result<Vec<i64>, Error> {
-    let outcome = purge_and_transact_if_exists(journal, |calls| {
+pub fn resolve_all(
+    journal: &Path,
+    ids: &[i64],
+    resolution: Resolution,
+    clock: &'static dyn Clock,
+) -> Result<Vec<i64>, Error> {
+    let outcome = purge_and_transact_if_exists(journal, clock, |calls| {
         let mut still_running = Vec::new();
         for &id in ids {
             let Some(record) = calls.find(&RecordSelector::Call(id))? else {
                 return Ok(ResolveOutcome::Refused(ErrorKind::NoSuchCall(journal.to_owned(), id)));
             };
-            match record.state_at(now(), |process| calls.is_process_alive(process)) {
+            match record.state_at(clock.now(), |process| calls.is_process_alive(process)) {
                 State::Rejected | State::NeedsInput => return Ok(ResolveOutcome::Refused(ErrorKind::HadNoEffect(id))),
                 // The success may have arrived while the person was looking.
                 state if state.is_success() && resolution == Resolution::NotApplied => {
-                    let response = describe(calls, record)?.response.unwrap_or_default();
+                    let response = describe(calls, record, clock.now())?.response.unwrap_or_default();
                     return Ok(ResolveOutcome::Refused(ErrorKind::Succeeded { call: id, response }));
                 }
                 State::Running | State::BackgroundTask => still_running.push(id),
@@ -180,14 +185,14 @@ enum ResolveOutcome {
 /// Deletes the expired calls, and then runs `work` in a transaction. Returns `None` if the journal does not exist.
 fn purge_and_transact_if_exists<T>(
     path: &Path,
+    clock: &'static dyn Clock,
     work: impl FnOnce(&mut CallsTable<'_>) -> store::Result<T>,
 ) -> Result<Option<T>, Error> {
-    clock::follow_journal(path);
     let run = || {
         if !path.try_exists()? {
             return Ok(None);
         }
-        let mut journal = Journal::for_review(path);
+        let mut journal = Journal::for_review(path, clock);
         journal.purge_expired()?;
         journal.with_calls_table(Durability::SurvivesPowerLoss, work).map(Some)
     };

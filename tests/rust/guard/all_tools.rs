@@ -149,9 +149,10 @@ fn check(result: &Value, kind: Kind) {
 fn the_four_tools_read_each_response_alike() {
     let mut table = table();
     if !effort::is_thorough() {
-        // The sample is the first response of each kind.
+        // The sample is the first response of every other kind.
         table.sort_by_key(|(_, kind)| *kind);
         table.dedup_by_key(|(_, kind)| *kind);
+        table = effort::sampled(table, 2).collect();
     }
 
     thread::scope(|scope| {

@@ -3,22 +3,21 @@
 //! No test depends on the machine's speed. The guards of a [`Setup`] read a stopped clock, which only
 //! [`Setup::pass`] advances, and none of their waits for a pipe or a lock runs out.
 
-use std::fs::File;
 use std::io::{BufRead as _, BufReader, Read, Write as _};
 use std::net::Shutdown;
 use std::os::fd::OwnedFd;
-use std::os::unix::fs::FileExt as _;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
-use std::time::{Duration, Instant, UNIX_EPOCH};
-use std::{fs, process, thread};
+use std::time::{Duration, Instant};
+use std::{fs, io, process, thread};
 
 use rusqlite::Connection;
 use serde_json::{Value, json};
 
+use super::stopped_clock::{StoppedClock, skip_runner_output};
 use crate::support;
 
 /// Only stops a hang.
@@ -39,13 +38,14 @@ const RELAY: &str = "cat <&2 & exec >&2; cat; echo closed";
 /// A directory with a journal, removed on drop.
 pub(crate) struct Setup {
     pub(crate) directory: PathBuf,
+    /// `None` for the installed program, which reads the system's clock.
+    clock: Option<StoppedClock>,
 }
 
 impl Setup {
     pub(crate) fn new() -> Self {
-        let setup = Self::with_system_clock();
-        File::create(setup.clock_path()).unwrap();
-        setup.set_time(UNIX_EPOCH.elapsed().unwrap().as_micros().try_into().unwrap());
+        let mut setup = Self::with_system_clock();
+        setup.clock = Some(StoppedClock::create(setup.directory.join("clock")));
         setup
     }
 
@@ -56,7 +56,7 @@ impl Setup {
         let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
         _ = fs::remove_dir_all(&directory);
         fs::create_dir_all(directory.join("retryscope")).unwrap();
-        Self { directory }
+        Self { directory, clock: None }
     }
 
     pub(crate) fn journal(&self) -> PathBuf {
@@ -70,7 +70,7 @@ impl Setup {
     }
 
     pub(crate) fn program(&self) -> Command {
-        let mut program = support::program();
+        let mut program = self.clock.as_ref().map_or_else(support::program, StoppedClock::program);
         program.arg("guard").env("XDG_STATE_HOME", &self.directory).current_dir(&self.directory);
         program
     }
@@ -110,25 +110,12 @@ impl Setup {
 
     /// Advances the clock. A message that no guard has handled yet may count as later, so call [`Guard::sync`] first.
     pub(crate) fn pass(&self, duration: Duration) {
-        let clock = self.lock_clock();
-        let mut bytes = [0; 8];
-        clock.read_exact_at(&mut bytes, 0).unwrap();
-        let time = i64::from_le_bytes(bytes) + i64::try_from(duration.as_micros()).unwrap();
-        clock.write_all_at(&time.to_le_bytes(), 0).unwrap();
+        let micros = i64::try_from(duration.as_micros()).unwrap();
+        self.clock.as_ref().unwrap().update(|time| time + micros);
     }
 
     pub(crate) fn set_time(&self, unix_micros: i64) {
-        self.lock_clock().write_all_at(&unix_micros.to_le_bytes(), 0).unwrap();
-    }
-
-    fn lock_clock(&self) -> File {
-        let clock = File::options().read(true).write(true).open(self.clock_path()).unwrap();
-        clock.lock().unwrap();
-        clock
-    }
-
-    fn clock_path(&self) -> PathBuf {
-        self.journal().with_file_name("guard.db-test-clock")
+        self.clock.as_ref().unwrap().update(|_| unix_micros);
     }
 
     /// Waits until every call in the journal meets an SQL condition.
@@ -149,8 +136,8 @@ impl Setup {
     /// The exit status, standard output and standard error of a command.
     pub(crate) fn run(&self, arguments: &[&str]) -> (i32, String, String) {
         let output = self.program().args(arguments).stdin(Stdio::null()).output().unwrap();
-        let text = |bytes| String::from_utf8(bytes).unwrap();
-        (output.status.code().unwrap(), text(output.stdout), text(output.stderr))
+        let printed = io::read_to_string(skip_runner_output(&output.stdout[..])).unwrap();
+        (output.status.code().unwrap(), printed, String::from_utf8(output.stderr).unwrap())
     }
 
     pub(crate) fn unresolved(&self) -> Vec<Value> {
@@ -189,8 +176,10 @@ impl Guard {
         program.args(options).args(["--", "sh", "-c", RELAY, name]);
         program.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(OwnedFd::from(inherited));
         let mut process = program.spawn().unwrap();
-        let (client_lines, _) = lines(process.stdout.take().unwrap());
-        let (server_lines, log_lines) = lines(socket.try_clone().unwrap());
+        let output = process.stdout.take().unwrap();
+        let (client_lines, _) = lines(move || skip_runner_output(output));
+        let relay = socket.try_clone().unwrap();
+        let (server_lines, log_lines) = lines(move || relay);
         Self { process, socket, client_lines, server_lines, log_lines, last_id: 0 }
     }
 
@@ -385,12 +374,11 @@ impl Drop for Guard {
     }
 }
 
-/// The lines of a stream until the relay's input is closed: the messages, and the guard's log.
-fn lines(input: impl Read + Send + 'static) -> (Receiver<String>, Receiver<String>) {
+/// The lines of a stream until the relay's input is closed: the messages, and the guard's log. `open` may block.
+fn lines<R: Read>(open: impl FnOnce() -> R + Send + 'static) -> (Receiver<String>, Receiver<String>) {
     let [(messages, message_lines), (log, log_lines)] = [channel(), channel()];
-    let lines = BufReader::new(input).lines().map_while(Result::ok).take_while(|line| line != "closed");
     thread::spawn(move || {
-        for line in lines {
+        for line in BufReader::new(open()).lines().map_while(Result::ok).take_while(|line| line != "closed") {
             _ = if line.starts_with("retryscope guard:") { log.send(line) } else { messages.send(line) };
         }
     });

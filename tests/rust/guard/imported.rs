@@ -174,7 +174,7 @@ impl Conversation {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(if effort::is_thorough() { 400 } else { 15 }) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(effort::either(400, 5)) })]
 
     #[test]
     fn the_import_agrees_with_the_count_of_the_server(

@@ -1,14 +1,17 @@
 //! The journal file: its failures, its privacy and its stored format.
 
-use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::Command;
+use std::time::{Duration, Instant};
+use std::{fs, thread};
 
 use rusqlite::Connection;
 use serde_json::json;
 
-use crate::guard::harness::{Guard, ONCE, REPEATED, Setup, assert_error, assert_replay, failure, mail, success};
+use crate::guard::harness::{
+    Guard, ONCE, REPEATED, Setup, TIMEOUT, assert_error, assert_replay, failure, mail, success,
+};
 use crate::support;
 
 /// Leaves a closed journal with one unknown call.
@@ -464,10 +467,31 @@ fn an_expired_call_leaves_no_trace_while_the_guard_runs() {
     let mut guard = setup.start(&[]);
     guard.completes("send", &mail("secret"), &success("sent"));
     guard.assert_quiet();
+    let has_trace = || {
+        let files = ["guard.db-wal", "guard.db"].map(|name| fs::read(setup.journal().with_file_name(name)).unwrap());
+        files.iter().any(|bytes| String::from_utf8_lossy(bytes).contains("secret"))
+    };
+    assert!(has_trace());
+
     setup.pass_seconds(11);
-    setup.unresolved();
-    for name in ["guard.db", "guard.db-wal"] {
-        let bytes = fs::read(setup.journal().with_file_name(name)).unwrap();
-        assert!(!String::from_utf8_lossy(&bytes).contains("secret"), "{name}");
+
+    let began = Instant::now();
+    while has_trace() {
+        assert!(began.elapsed() < TIMEOUT, "the guard never purged the call");
+        thread::sleep(Duration::from_millis(50));
     }
+    guard.assert_quiet();
+}
+
+#[test]
+fn no_file_beside_the_journal_stops_the_installed_programs_clock() {
+    let setup = Setup::with_system_clock();
+    let time_in_1970 = 1_000_000_i64.to_le_bytes();
+    fs::write(setup.journal().with_file_name("guard.db-test-clock"), time_in_1970).unwrap();
+    let mut guard = setup.start(&[]);
+
+    guard.completes("send", &mail("hi"), &failure("timed out"));
+
+    let sent_at: i64 = setup.open_journal().query_row("SELECT started_at FROM calls", [], |row| row.get(0)).unwrap();
+    assert!(sent_at > 1_700_000_000_000_000, "{sent_at}");
 }

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use serde_json::{Value, json};
 
 use crate::guard::harness::{Guard, REPEATED, Setup, assert_error, failure, success};
+use crate::support::effort;
 
 /// Stores each result under its key, even an error, as Stripe does.
 #[derive(Default)]
@@ -94,7 +95,7 @@ fn a_stored_result_that_reads_like_a_timeout_is_not_shared_or_resent_in_a_loop()
 
 #[test]
 fn a_key_is_dropped_after_two_calls_that_were_not_applied() {
-    for key in [Some("new"), Some("first"), None] {
+    for key in effort::sampled([Some("new"), Some("first"), None], 3) {
         let setup = Setup::new();
         let mut guard = setup.start(&[]);
         let mut service = Service::default();

@@ -77,12 +77,15 @@ fn run(mut guard: Guard, text: &str, moment: KillAfter) -> Run {
 
 #[test]
 fn no_kill_causes_a_duplicate() {
-    // Ten seeds reach every kind of moment.
-    let default_kills: u64 = if effort::is_thorough() { 40 } else { 10 };
-    let kills = env::var("RETRYSCOPE_KILLS").map_or(default_kills, |count| count.parse().unwrap());
+    let seeds: Vec<u64> = match env::var("RETRYSCOPE_KILLS") {
+        Ok(count) => (0..count.parse().unwrap()).collect(),
+        // The sample reaches every kind of moment, and both kinds of retry.
+        Err(_) => effort::either((0..40).collect(), vec![0, 2, 4, 7]),
+    };
+    let kills = seeds.len();
     let mut outcomes = BTreeMap::<&str, u64>::new();
     let mut window = Duration::ZERO;
-    for seed in 0..kills {
+    for seed in seeds {
         let setup = Setup::new();
         if seed % 20 == 0 {
             // The moments are spread over the time that a call takes on this machine.

@@ -6,6 +6,7 @@
 use serde_json::Value;
 
 use super::harness::{Guard, ONCE, REPEATED, SHORT, Setup, assert_error, assert_replay, failure, mail, success};
+use crate::support::effort;
 
 const CREATES: &str = "send";
 const TAKES: &str = "next_task";
@@ -70,7 +71,9 @@ fn started(options: &[&str]) -> (Setup, Guard) {
 #[test]
 fn a_hidden_cause_or_an_sdks_cancellation_stops_a_loop_unless_the_name_reads() {
     for leave_in_doubt in [hidden_cause, sdk_cancellation] {
-        for tool in [CREATES, TAKES, UNCLEAR, ANY_SQL, SAYS_IT_WRITES, SAYS_IT_DESTROYS, READS, BUILDS] {
+        for tool in
+            effort::sampled([CREATES, TAKES, UNCLEAR, ANY_SQL, SAYS_IT_WRITES, SAYS_IT_DESTROYS, READS, BUILDS], 6)
+        {
             let (_setup, mut guard) = started(&[]);
 
             leave_in_doubt(&mut guard, tool);
@@ -324,14 +327,15 @@ fn an_unknown_call_costs_another_server_one_warning_until_its_guard_exits() {
         while_alive: usize,
         after_exit: usize,
     }
-    for Case { tool, options, while_alive, after_exit } in [
+    let cases = [
         Case { tool: CREATES, options: &[], while_alive: 1, after_exit: STOPPED },
         Case { tool: TAKES, options: &[], while_alive: 1, after_exit: STOPPED },
         Case { tool: SAYS_IT_WRITES, options: &[], while_alive: 1, after_exit: STOPPED },
         Case { tool: READS, options: &[], while_alive: 0, after_exit: 0 },
         Case { tool: READS, options: &["--strict"], while_alive: STOPPED, after_exit: STOPPED },
         Case { tool: READS, options: &["--identity", "get_job=to"], while_alive: STOPPED, after_exit: STOPPED },
-    ] {
+    ];
+    for Case { tool, options, while_alive, after_exit } in effort::sampled(cases, 3) {
         for (has_exited, expected) in [(false, while_alive), (true, after_exit)] {
             let (setup, mut first) = started(&[]);
             first.completes(tool, &mail("hi"), &failure(UNKNOWN));

@@ -153,6 +153,7 @@ fn a_reused_request_id_does_not_take_the_result_of_a_write() {
 }
 
 #[test]
+#[ignore = "slow: it sends two messages of 16 MiB, and 256 calls"]
 fn limits_refuse_a_call_and_leave_the_guard_running() {
     let setup = Setup::new();
     let mut guard = setup.start(&[]);
@@ -187,8 +188,9 @@ fn bad_usage_exits_with_2_and_a_server_gives_its_own_status() {
         let (status, output, errors) = setup.run(arguments);
         assert!(status == 2 && output.is_empty() && errors.contains(problem), "{arguments:?}: {status} {errors}");
     }
-    let mut guard =
-        setup.program().args(["--", "sh", "-c", "exit 7"]).stdin(std::process::Stdio::piped()).spawn().unwrap();
+    let mut program = setup.program();
+    program.args(["--", "sh", "-c", "exit 7"]).stdin(std::process::Stdio::piped()).stdout(std::process::Stdio::null());
+    let mut guard = program.spawn().unwrap();
     let _input = guard.stdin.take();
     assert_eq!(guard.wait().unwrap().code(), Some(7));
 }

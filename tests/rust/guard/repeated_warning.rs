@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::harness::{Guard, ONCE, REPEATED, Setup, assert_error, assert_replay, failure, mail, success};
+use crate::support::effort;
 
 const HIDDEN_CAUSE: &str = "Error executing tool send: ";
 const RESOLVE: &str = "guard resolve 1 --journal";
@@ -79,7 +80,7 @@ fn a_loop_that_reads_no_warning_never_gets_through() {
 
 #[test]
 fn any_different_call_after_the_warning_releases_the_repeat() {
-    for doubt in &DOUBTS {
+    for doubt in effort::sampled(&DOUBTS, DOUBTS.len()) {
         for (tool, text) in [("read", "hi"), ("set", "hi"), ("order", "hi"), ("send", "bye")] {
             let (_setup, mut guard) = in_doubt(doubt);
             guard.intercepted("send", &mail("hi"));
@@ -138,11 +139,12 @@ fn a_client_that_starts_a_guard_for_each_call_is_held_and_released_alike() {
     let (setup, guard) = in_doubt(&DOUBTS[0]);
     guard.close();
 
-    for _ in 0..20 {
+    let guard_count = effort::either(20, 4);
+    for _ in 0..guard_count {
         let mut guard = setup.start(&[]);
         assert_error(&guard.intercepted("send", &mail("hi")), &[REPEATED]);
         guard.close();
-        setup.pass_seconds(30);
+        setup.pass_seconds(600 / guard_count);
     }
 
     assert!(setup.start(&[]).forwards("send", &mail("hi")));

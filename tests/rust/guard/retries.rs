@@ -272,7 +272,12 @@ fn two_guards_share_the_calls_of_one_server_only() {
     setup.pass_seconds(1);
     let twin = second.call("send", &mail("hi"));
     second.assert_quiet();
-    Guard::spawn(setup.program(), &[], "another").listed().completes("send", &mail("hi"), &success("elsewhere"));
+    let mut another = setup.start_server("another", &[]);
+    let elsewhere = another.call("send", &mail("hi"));
+    another.sync();
+    setup.pass_seconds(1);
+    another.respond(&another.server_receives(), &success("elsewhere"));
+    assert_eq!(another.result_of(elsewhere), success("elsewhere"));
     first.respond(&request, &success("sent 1"));
     assert_eq!(first.result_of(id), success("sent 1"));
     assert_replay(&second.result_of(twin), "sent 1");

@@ -80,3 +80,15 @@ fn the_python_sdks_repeat_of_a_quick_call_is_sent() {
         complete_after(QUICK, &setup, &mut guard, "send");
     }
 }
+
+#[test]
+fn no_safety_option_lets_a_lookup_release_the_repeat_of_a_slow_call() {
+    for options in [&[][..], &["--strict"], &["--identity", "get_job=to"]] {
+        let (mut guard, _setup) = after_slow_call("mcp", options, "send");
+
+        guard.completes("get_job", &mail("hi"), &success("no job"));
+        guard.completes("get_page", &mail("hi"), &success("no page"));
+
+        assert!(!guard.forwards("send", &mail("hi")), "{options:?}");
+    }
+}

@@ -8,6 +8,7 @@ use std::{fs, thread};
 use serde_json::json;
 
 use crate::guard::harness::{Setup, TIMEOUT, assert_replay, mail, success};
+use crate::guard::stopped_clock::skip_runner_output;
 
 const MIB: usize = 1024 * 1024;
 
@@ -20,6 +21,7 @@ fn large_result(id: &serde_json::Value, bytes: usize) -> String {
 }
 
 #[test]
+#[ignore = "slow: it passes 64 MiB through the guard"]
 fn a_large_read_passes_unchanged_without_being_held() {
     let setup = Setup::new();
     let mut guard = setup.start(&[]);
@@ -60,7 +62,7 @@ fn a_background_job_outlives_a_clean_exit() {
         let mut guard = program.spawn().unwrap();
         // The server echoes a message, which shows that it has started its job.
         writeln!(guard.stdin.as_mut().unwrap(), r#"{{"method":"marker"}}"#).unwrap();
-        guard.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
+        skip_runner_output(guard.stdout.as_mut().unwrap()).read_exact(&mut [0]).unwrap();
         guard.stdin = None;
         assert_eq!(guard.wait().unwrap().code(), Some(0));
         fs::write(setup.directory.join("go"), "").unwrap();

@@ -52,7 +52,7 @@ prop_compose! {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(effort::count(150)) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(effort::either(150, 6)) })]
 
     #[test]
     fn an_unreadable_response_ends_the_listing_or_the_send_that_it_answers(response in invalid_response()) {

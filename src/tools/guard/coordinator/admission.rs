@@ -163,6 +163,8 @@ impl<Message> Admission<'_, Message> {
 
         // Before it warns, the guard may wait for a running call to end. It must stop before the client times out.
         let has_time_to_wait = self.now < new_request.arrived_at + self.settings.wait_max_micros();
+        let has_time_to_wait_for_failover =
+            self.now < new_request.arrived_at + self.settings.failover_wait_max_micros();
         let (already_awaited_call, call_awaited_as_copy) = match self.request.binding {
             Some(binding) if binding.is_copy() => (None, Some(binding.send_id.call)),
             binding => (binding.map(|binding| binding.send_id.call), None),
@@ -174,6 +176,7 @@ impl<Message> Admission<'_, Message> {
             safety,
             client_timeout_micros,
             has_time_to_wait,
+            has_time_to_wait_for_failover,
             already_awaited_call,
             call_awaited_as_copy,
         }

@@ -16,6 +16,8 @@
 //! | the retry is identical, but the error hid its cause | repeats its warning until a different call is sent |
 //! | the retry is identical, but the outcome is unknown | *refuses* it until a person says what happened |
 //!
+//! [`safety_options`] checks a further property: `--strict` and `--identity` send nothing that the default withholds.
+//!
 //! Start reading at [`world`], which applies the events, and then at [`observer`], which checks the promises. Besides
 //! the [guard's terms](crate::guard), the checker uses these:
 //!
@@ -36,6 +38,7 @@
 mod defects;
 mod memory;
 mod observer;
+mod safety_options;
 mod world;
 
 use std::collections::HashSet;
@@ -46,6 +49,7 @@ use foldhash::quality::FixedState;
 use self::defects::Defect;
 use self::observer::ResponseKind;
 use self::world::World;
+use crate::effort::is_thorough;
 use crate::guard::decision::SafetyOptions;
 use crate::guard::record::Resolution;
 use crate::guard::tool_kind::ToolKind;
@@ -195,8 +199,7 @@ fn assert_two_guards_keep_promises(setup: Setup) {
 
 /// Three requests take most of a minute without optimisation, so a plain `cargo test` explores two.
 fn assert_one_guard_keeps_promises(setup: Setup) {
-    let is_thorough = std::env::var_os("RETRYSCOPE_THOROUGH").is_some_and(|value| !value.is_empty() && value != "0");
-    assert_explored(Setup { requests_max: if is_thorough { 3 } else { 2 }, ..setup });
+    assert_explored(Setup { requests_max: if is_thorough() { 3 } else { 2 }, ..setup });
 }
 
 fn assert_explored(setup: Setup) {
@@ -304,9 +307,11 @@ fn assert_promises_are_kept_for(tool_kind: ToolKind) {
         Setup { has_simultaneous_requests: true, ..setup },
     ] {
         assert_one_guard_keeps_promises(situation);
-        assert_explored(Setup { requests_max: 2, guard_count: 2, has_read: true, ..situation });
+        if is_thorough() {
+            assert_explored(Setup { requests_max: 2, guard_count: 2, has_read: true, ..situation });
+        }
     }
-    assert_explored(Setup { requests_max: 2, guard_count: 2, has_two_servers: true, has_read: true, ..setup });
+    assert_explored(Setup { requests_max: 2, guard_count: 2, has_two_servers: true, has_read: is_thorough(), ..setup });
 }
 
 #[test]

@@ -44,7 +44,9 @@ impl<Message: Clone> Coordinator<Message> {
         let is_awaited = requests_to_answer.iter().any(|pending| now < pending.client_deadline);
         let durability = if is_awaited { Durability::SurvivesProcessCrash } else { Durability::SurvivesPowerLoss };
         let send_number = MessageNumber::Exactly(send_id.send_number);
-        let change = RecordChange::SendEnded { send_number, outcome, tool_kind: Some(tool_kind) };
+        // A protected tool's name still counts here. Otherwise its lookup would release a repeat that the default withholds.
+        let tool_kind = (tool_kind != ToolKind::Protected).then_some(tool_kind);
+        let change = RecordChange::SendEnded { send_number, outcome, tool_kind };
         let update = JournalUpdate::for_call(send_id.call, change);
         self.commit_or_queue(store, durability, [JournalUpdate { response: response.map(str::to_owned), ..update }]);
 

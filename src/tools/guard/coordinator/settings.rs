@@ -9,7 +9,10 @@ const OVERDUE_FACTOR: i64 = 10;
 const OVERDUE_MIN: i64 = 10 * SECOND;
 /// How long a request waits for the end of another call. The shortest default timeout of a known client is 5 s.
 const WAIT_MAX: i64 = 4 * SECOND;
-/// Just under that timeout of 5 s, at which version 1 of the Python SDK cancels nothing.
+/// How long a request waits for a call that is still awaited on another server. The proxy's next look at the journal
+/// may take another 0.1 s, which makes 1 s.
+const FAILOVER_WAIT_MAX: i64 = 9 * SECOND / 10;
+/// Just under the timeout of 5 s, at which version 1 of the Python SDK cancels nothing.
 pub(super) const EARLY_TIMEOUT: i64 = 4 * SECOND + SECOND / 2;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -33,5 +36,10 @@ impl Settings {
     /// the client's timeout, because a warning is of no use after that.
     pub(in crate::guard) fn wait_max_micros(&self) -> i64 {
         WAIT_MAX.min(self.client_timeout_micros / 2)
+    }
+
+    /// How long a request may wait to learn whether the client has given up on the same call to another server.
+    pub(super) fn failover_wait_max_micros(&self) -> i64 {
+        FAILOVER_WAIT_MAX.min(self.wait_max_micros())
     }
 }

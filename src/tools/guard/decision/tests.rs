@@ -70,6 +70,7 @@ fn decide(operation: &str, client: Client, safety: SafetyOptions, earlier: &Earl
         safety,
         client_timeout_micros: 59 * SECOND,
         has_time_to_wait: true,
+        has_time_to_wait_for_failover: true,
         already_awaited_call: None,
         call_awaited_as_copy: None,
     }

@@ -21,7 +21,7 @@ use super::ServerIdentity;
 use super::liveness::Liveness;
 use super::row::{self, RECORD_COLUMN_COUNT, RECORD_COLUMNS};
 use super::search::{self, FoundRecord};
-use crate::guard::clock::now;
+use crate::guard::clock::Clock;
 use crate::guard::decision::{DecisionInput, EarlierCall};
 use crate::guard::record::{CallId, Client, FINISHED_CALL_RETENTION, GuardProcessId, Record, Timestamp};
 use crate::guard::store::{CallPayload, JournalTable, RecordSelector, Result};
@@ -32,6 +32,7 @@ pub(in crate::guard) struct CallsTable<'a> {
     /// The MCP server behind this guard. The table also holds other guards' calls to other servers.
     pub(super) server: &'a ServerIdentity,
     pub(super) liveness: &'a Liveness,
+    pub(super) clock: &'a dyn Clock,
 }
 
 impl CallsTable<'_> {
@@ -45,16 +46,16 @@ impl CallsTable<'_> {
     }
 
     /// Returns the number of deleted records.
-    pub(super) fn delete_expired(&self, now: Timestamp) -> Result<usize> {
-        Ok(self.connection.execute("DELETE FROM calls WHERE expires_at <= ?", [now])?)
+    pub(super) fn delete_expired(&self) -> Result<usize> {
+        Ok(self.connection.execute("DELETE FROM calls WHERE expires_at <= ?", [self.clock.now()])?)
     }
 
     /// Deletes an exiting guard's finished calls now, in case no guard is running when they expire.
     ///
     /// A finished call is normally kept for [`FINISHED_CALL_RETENTION`], in case its client cancels late, or a retry in
     /// another guard has yet to read the result. This deletes only the calls for which neither can happen.
-    pub(super) fn delete_finished_calls_on_exit(&self, exiting_process: GuardProcessId, now: Timestamp) -> Result<()> {
-        let soon = now + FINISHED_CALL_RETENTION;
+    pub(super) fn delete_finished_calls_on_exit(&self, exiting_process: GuardProcessId) -> Result<()> {
+        let soon = self.clock.now() + FINISHED_CALL_RETENTION;
         let statement = concat!(
             // A call that expires by `soon` has finished, and nothing needs it for longer.
             "DELETE FROM calls WHERE expires_at <= ?",
@@ -81,7 +82,7 @@ impl CallsTable<'_> {
         let compare = |stored: &Row<'_>| {
             let mut changes = Vec::new();
             // The values and the stored row both have the order of `RECORD_COLUMNS`.
-            let values = row::record_to_values(record, now());
+            let values = row::record_to_values(record, self.clock.now());
             for (index, (column, value)) in RECORD_COLUMNS.split(", ").zip(values).enumerate() {
                 if stored.get_ref(index)? != ValueRef::from(&value) {
                     changes.push((column, value));
@@ -130,7 +131,7 @@ impl JournalTable for CallsTable<'_> {
         let statement = format!(
             "INSERT INTO calls ({RECORD_COLUMNS}, server, server_name, arguments) VALUES ({placeholders}?, ?, ?)"
         );
-        let values = row::record_to_values(record, now());
+        let values = row::record_to_values(record, self.clock.now());
         let extra_values = params![self.server.digest, self.server.name, arguments];
         let parameters = values.iter().map(|value| value as &dyn ToSql).chain(extra_values.iter().copied());
         self.execute(&statement, params_from_iter(parameters))?;

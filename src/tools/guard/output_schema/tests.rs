@@ -10,6 +10,7 @@ use serde_json::{Map, Value, json};
 
 use super::Conformance::{self, AllSdksAccept, SdkMayThrow, WrongShape};
 use super::OutputSchema;
+use crate::guard::clock::SystemClock;
 
 const DRAFT_7: &str = "http://json-schema.org/draft-07/schema#";
 /// No machine is slow enough to reach this limit.
@@ -246,7 +247,7 @@ fn an_sdk_may_throw_on_a_validation_that_would_never_end() {
     // Each level of the content is checked four times as often as the level above it.
     let list = json!({ "items": { "$ref": "#" } });
     let schema = OutputSchema::new(json!({ "allOf": [list, list, list, list] }));
-    assert_eq!(schema.check(&nested_lists(20)), SdkMayThrow);
+    assert_eq!(schema.check(&nested_lists(20), &SystemClock), SdkMayThrow);
 }
 
 #[test]

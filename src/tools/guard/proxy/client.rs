@@ -9,10 +9,8 @@ use serde_json::{Value, json};
 
 use super::{OPEN_CALLS_MAX, Proxy, RelayedRequest, log_problem};
 use crate::evidence::guard_reply::{CALL_NOT_SENT, MESSAGE_NOT_SENT, PREFIX};
-use crate::guard::clock::now;
 use crate::guard::outcome::cancellation_reason;
 use crate::guard::record::Timestamp;
-use crate::guard::reply::ReplyComposer;
 use crate::guard::request::ToolRequest;
 use crate::mcp::message::{ARGUMENT_LEVELS_MAX, Message};
 use crate::mcp::pipes::Line;
@@ -95,7 +93,7 @@ impl Proxy<'_> {
         let has_tool_call = message.items().any(|item| item["method"] == "tools/call");
         self.transport.send_to_server(message.text);
         if has_tool_call {
-            self.coordinator.note_relayed_call(&mut self.journal, now());
+            self.coordinator.note_relayed_call(&mut self.journal, self.clock.now());
         }
     }
 
@@ -107,10 +105,11 @@ impl Proxy<'_> {
             let kind = if only_reads {
                 RelayedRequest::Other
             } else {
-                // If this write succeeds, it may have fixed the errors that the client saw before `sent_at`.
+                // If this write succeeds, it may have fixed the errors that the client saw before `sent_at`. No option
+                // may make a lookup count as such a fix.
                 RelayedRequest::IdempotentWrite {
                     sent_at: arrived_at,
-                    tool_kind: self.tool_catalog.kind(name, self.options),
+                    tool_kind: self.tool_catalog.kind_without_options(name),
                 }
             };
             return self.relay(message, kind);
@@ -130,7 +129,7 @@ impl Proxy<'_> {
         if self.open_sends.len() >= OPEN_CALLS_MAX || self.coordinator.pending_count() >= OPEN_CALLS_MAX {
             log_problem(&format!("refused {}: {OPEN_CALLS_MAX} calls are still open", request.tool_name()));
             let text = format!("{CALL_NOT_SENT}, because {OPEN_CALLS_MAX} calls are still open. Wait for them.");
-            self.send_to_client(ReplyComposer { request: &request, journal_path: self.journal_path }.error(&text));
+            self.send_to_client(self.composer(&request).error(&text));
             return;
         }
         self.submit(Rc::new(request));
@@ -149,7 +148,7 @@ impl Proxy<'_> {
         // which it was, and marks a stopped call in the journal.
         let reason = &params["reason"];
         let is_guarded =
-            self.coordinator.cancel(&mut self.journal, &id.to_string(), cancellation_reason(reason), now());
+            self.coordinator.cancel(&mut self.journal, &id.to_string(), cancellation_reason(reason), self.clock.now());
         if is_guarded {
             self.cancel_stopped_calls_at_server(reason.as_str());
             return CancelledId::UnknownToServer;
@@ -163,7 +162,7 @@ impl Proxy<'_> {
     /// All open sends are checked, because a person can also stop a call through another guard that shares the journal.
     pub(super) fn cancel_stopped_calls_at_server(&mut self, reason: Option<&str>) {
         for (id, send) in self.open_sends.iter_mut().filter(|(_, send)| !send.is_cancelled) {
-            if self.coordinator.should_cancel_at_server(&mut self.journal, send.send_id.call, now()) {
+            if self.coordinator.should_cancel_at_server(&mut self.journal, send.send_id.call, self.clock.now()) {
                 send.is_cancelled = true;
                 let params = json!({ "requestId": id, "reason": reason.unwrap_or("stopped by the user") });
                 let notification = json!({ "jsonrpc": "2.0", "method": "notifications/cancelled", "params": params });

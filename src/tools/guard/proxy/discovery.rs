@@ -11,7 +11,6 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use super::{OPEN_CALLS_MAX, Proxy};
-use crate::guard::clock;
 use crate::guard::record::Timestamp;
 use crate::guard::tools::is_declared_read_only_by_user;
 use crate::mcp::client::{Session, next_cursor};
@@ -106,7 +105,7 @@ impl Proxy<'_> {
 
     pub(super) fn end_discovery_if_timed_out(&mut self) {
         if let ToolDiscovery::Listing { started, .. } = self.tool_discovery
-            && started.elapsed() >= clock::timeout(LIST_TIMEOUT)
+            && started.elapsed() >= self.clock.timeout(LIST_TIMEOUT)
         {
             self.end_discovery();
         }

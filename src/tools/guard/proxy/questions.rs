@@ -14,7 +14,6 @@ use std::rc::Rc;
 use serde_json::{Value, json};
 
 use super::{OPEN_CALLS_MAX, Proxy, log_problem};
-use crate::guard::clock::now;
 use crate::guard::coordinator::{BlockingCall, QuestionStatus, ReplyContent, ReplyReceipt, SendId};
 use crate::guard::record::{Resolution, Timestamp};
 use crate::guard::reply::wording;
@@ -91,7 +90,7 @@ impl Proxy<'_> {
         let Some(blocking_call) = content.call_to_ask_about() else { return self.reply(&request, content, receipt) };
         let record = &blocking_call.earlier.record;
         let send_in_doubt = SendId { call: record.id, send_number: record.latest_send_number };
-        let params = form_params(blocking_call);
+        let params = form_params(blocking_call, self.clock.now());
 
         // Only a stateless client puts its capabilities into each request.
         let capabilities = &request.message.meta()[META_CAPABILITIES];
@@ -124,7 +123,7 @@ impl Proxy<'_> {
     fn hold_for_question(&mut self, send_in_doubt: SendId, params: &Value, held: HeldRequest) {
         let open_id = self.questions.open_question_id(send_in_doubt);
         if let Some(question) = open_id.as_ref().and_then(|id| self.questions.open.get_mut(id)) {
-            let is_recent = now() < question.asked_at + self.settings.wait_max_micros();
+            let is_recent = self.clock.now() < question.asked_at + self.settings.wait_max_micros();
             if is_recent && !question.held_requests.is_empty() {
                 question.held_requests.push(held);
                 return;
@@ -136,7 +135,7 @@ impl Proxy<'_> {
         let id = self.new_guard_request_id();
         let line = json!({ "jsonrpc": "2.0", "id": id, "method": "elicitation/create", "params": params });
         self.send_to_client(line.to_string());
-        self.questions.open.insert(id, Question { send_in_doubt, asked_at: now(), held_requests });
+        self.questions.open.insert(id, Question { send_in_doubt, asked_at: self.clock.now(), held_requests });
     }
 
     /// Tells the client to close a question. Returns the requests that waited for it.
@@ -153,7 +152,7 @@ impl Proxy<'_> {
             self.questions.open.iter().map(|(id, question)| (id.clone(), question.send_in_doubt)).collect();
         for (id, send_in_doubt) in open {
             // Even if the status goes unused, reading it retries any journal updates that have failed.
-            let status = self.coordinator.question_status(&mut self.journal, send_in_doubt, now());
+            let status = self.coordinator.question_status(&mut self.journal, send_in_doubt, self.clock.now());
             // The guard is shutting down, so a held request must not start a write whose result nobody would get.
             if !self.is_client_open || !self.is_server_output_open {
                 continue;
@@ -221,7 +220,7 @@ impl Proxy<'_> {
 
     /// Fails if the journal is broken or no longer has the earlier call. The error is the reply for the held requests.
     fn record_choice(&mut self, send_in_doubt: SendId, choice: Resolution) -> Result<(), ReplyContent> {
-        self.coordinator.resolve(&mut self.journal, send_in_doubt, choice, now())
+        self.coordinator.resolve(&mut self.journal, send_in_doubt, choice, self.clock.now())
     }
 }
 
@@ -239,7 +238,7 @@ fn can_show_form(capabilities: &Value) -> bool {
 }
 
 /// A client may fill in forms by itself. So there is no default, and the first choice is the harmless "Leave it open".
-fn form_params(blocking_call: &BlockingCall) -> Value {
+fn form_params(blocking_call: &BlockingCall, now: Timestamp) -> Value {
     let outcome = json!({
         "type": "string",
         "title": "Did the call take effect?",
@@ -247,7 +246,7 @@ fn form_params(blocking_call: &BlockingCall) -> Value {
         "enumNames": ["Leave it open", "It happened", "It did not happen"],
     });
     json!({
-        "message": wording::question_text(blocking_call),
+        "message": wording::question_text(blocking_call, now),
         "requestedSchema": { "type": "object", "properties": { "outcome": outcome }, "required": ["outcome"] },
     })
 }

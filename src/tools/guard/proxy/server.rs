@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use super::id_scanner::response_id;
 use super::{OpenSend, Proxy, RelayedRequest, log_problem};
-use crate::guard::clock::now;
+use crate::guard::clock::Clock;
 use crate::guard::coordinator::{ProxyAction, ReplyContent};
 use crate::guard::outcome::{classify, revise_if_sdk_may_throw};
 use crate::guard::record::SendOutcome;
@@ -128,8 +128,14 @@ impl Proxy<'_> {
 
         let marked = if outcome.state().is_success() { self.mark_if_sent_twice(send, response) } else { None };
         let text = Some(marked.as_deref().unwrap_or(&response.text));
-        let actions =
-            self.coordinator.finish_send(&mut self.journal, send.send_id, send.request.tool_kind, outcome, text, now());
+        let actions = self.coordinator.finish_send(
+            &mut self.journal,
+            send.send_id,
+            send.request.tool_kind,
+            outcome,
+            text,
+            self.clock.now(),
+        );
         self.perform(actions);
     }
 
@@ -147,8 +153,14 @@ impl Proxy<'_> {
     /// Records that the outcome of a send is unknown, and tells the waiting requests, with any `problem` of its response.
     fn abandon_send(&mut self, send: &OpenSend, problem: Option<&str>) {
         let tool_kind = send.request.tool_kind;
-        let mut actions =
-            self.coordinator.finish_send(&mut self.journal, send.send_id, tool_kind, SendOutcome::Unknown, None, now());
+        let mut actions = self.coordinator.finish_send(
+            &mut self.journal,
+            send.send_id,
+            tool_kind,
+            SendOutcome::Unknown,
+            None,
+            self.clock.now(),
+        );
         for action in &mut actions {
             if let ProxyAction::Reply { answer: ReplyContent::NoResponse { why_unreadable, .. }, .. } = action {
                 *why_unreadable = problem.map(str::to_owned);
@@ -167,7 +179,7 @@ impl Proxy<'_> {
     /// Stops waiting for responses that are no longer expected, so that their sends do not count towards the limit
     /// `OPEN_CALLS_MAX`.
     pub(super) fn abandon_cancelled_and_overdue_sends(&mut self) {
-        let now = now();
+        let now = self.clock.now();
         let abandoned: Vec<_> =
             self.open_sends.extract_if(|_, send| send.is_cancelled || now >= send.response_overdue_at).collect();
         for (_, send) in abandoned {
@@ -183,7 +195,7 @@ impl Proxy<'_> {
             SendOutcome::Rejected if may_echo_client_error => SendOutcome::Failed,
             outcome => outcome,
         };
-        revise_for_client_sdk(outcome, &send.request, response)
+        revise_for_client_sdk(outcome, &send.request, response, self.clock)
     }
 }
 
@@ -197,8 +209,13 @@ fn with_progress_token(progress: &Message, token: &Value) -> String {
 }
 
 /// Applies [`revise_if_sdk_may_throw`], and the rule that depends on the request's MCP revision.
-fn revise_for_client_sdk(outcome: SendOutcome, request: &ToolRequest, response: &Message) -> SendOutcome {
-    let outcome = revise_if_sdk_may_throw(outcome, response, request.tool.output_schema.as_deref());
+fn revise_for_client_sdk(
+    outcome: SendOutcome,
+    request: &ToolRequest,
+    response: &Message,
+    clock: &dyn Clock,
+) -> SendOutcome {
+    let outcome = revise_if_sdk_may_throw(outcome, response, request.tool.output_schema.as_deref(), clock);
 
     // If the request uses revision 2026-07-28, the Python SDK also throws on a result without `resultType`.
     let lacks_result_type = request.requires_result_type() && response.json["result"]["resultType"].is_null();

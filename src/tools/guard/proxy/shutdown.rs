@@ -16,7 +16,6 @@ use std::time::Duration;
 
 use super::Proxy;
 use super::transport::DescendantPolicy;
-use crate::guard::clock;
 
 /// How long running writes may take after the client has left.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -48,7 +47,7 @@ impl Proxy<'_> {
         self.abandon_all_sends();
         let signal = self.caught_signal();
         self.journal.close();
-        let server_status = self.transport.stop(clock::timeout(time_to_exit), descendant_policy);
+        let server_status = self.transport.stop(self.clock.timeout(time_to_exit), descendant_policy);
 
         match signal {
             Some(number) => 128 + number,

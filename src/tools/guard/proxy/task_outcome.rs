@@ -73,7 +73,7 @@ impl Proxy<'_> {
             // settle that contradiction.
             SendOutcome::Unknown
         } else {
-            revise_if_sdk_may_throw(outcome, response, self.background_task_schemas.get(task_id))
+            revise_if_sdk_may_throw(outcome, response, self.background_task_schemas.get(task_id), self.clock)
         };
         BackgroundTaskEnd { outcome, response: response.text.clone() }
     }

@@ -12,7 +12,6 @@ use serde_json::Value;
 
 use super::{OPEN_CALLS_MAX, Proxy};
 use crate::evidence::reader::INVALID_PARAMS;
-use crate::guard::clock::now;
 use crate::guard::coordinator::BackgroundTaskEnd;
 use crate::guard::outcome::{may_mean_not_found, task_lifetime};
 use crate::guard::record::{SendOutcome, Timestamp};
@@ -65,7 +64,7 @@ impl Proxy<'_> {
     /// The client cancels its poll, not the task. It has stopped waiting, so its next tool call may be a retry.
     pub(super) fn cancel_task_request(&mut self, id: &Value) {
         if let Some(request) = self.background_task_requests.remove(id) {
-            self.coordinator.note_task_abandoned(&mut self.journal, request.task_id, now());
+            self.coordinator.note_task_abandoned(&mut self.journal, request.task_id, self.clock.now());
         }
     }
 
@@ -104,7 +103,7 @@ impl Proxy<'_> {
         // cancellation was already recorded by `note_task_request`.
         if request.method == Method::Get {
             let lifetime_micros = task_lifetime(&response.json["result"]);
-            self.coordinator.note_task_polled(&mut self.journal, request.task_id, lifetime_micros, now());
+            self.coordinator.note_task_polled(&mut self.journal, request.task_id, lifetime_micros, self.clock.now());
         }
         self.send_to_client(response.text);
     }
@@ -123,7 +122,8 @@ impl Proxy<'_> {
             && let Some(end) = self.read_status_report(&task_id, report)
         {
             // A notification answers no request, so the request id is empty.
-            let receipt = self.coordinator.finish_task(&mut self.journal, task_id, end, String::new(), now());
+            let receipt =
+                self.coordinator.finish_task(&mut self.journal, task_id, end, String::new(), self.clock.now());
             self.write_and_record_reply(Reply::new(notification.text), receipt);
         } else {
             self.send_to_client(notification.text);

@@ -20,7 +20,7 @@ use std::sync::mpsc::{Receiver, SendError, Sender, SyncSender, channel, sync_cha
 use std::thread::{self, Builder};
 use std::time::{Duration, Instant};
 
-use crate::guard::clock::now;
+use crate::guard::clock::Clock;
 use crate::guard::record::Timestamp;
 use crate::mcp::pipes::{Line, read_line};
 use crate::process::{Process, StartError};
@@ -73,7 +73,7 @@ pub(super) struct Transport {
 
 impl Transport {
     /// Starts the server, which inherits standard error.
-    pub(super) fn start(command: &[OsString]) -> Result<Self, StartError> {
+    pub(super) fn start(command: &[OsString], clock: &'static dyn Clock) -> Result<Self, StartError> {
         let mut process = Process::start(command, |process| process.stdin(Stdio::piped()))?;
         let (Some(stdin), Some(stdout)) = process.take_pipes() else {
             return Err(StartError::Pipes(io::ErrorKind::BrokenPipe.into()));
@@ -85,7 +85,7 @@ impl Transport {
         let server_events = client_events.clone();
         Builder::new().spawn(move || read_server(stdout, &server_events)).map_err(StartError::Pipes)?;
         let unread = Arc::clone(&unread_bytes);
-        Builder::new().spawn(move || read_client(&client_events, &unread)).map_err(StartError::Pipes)?;
+        Builder::new().spawn(move || read_client(&client_events, &unread, clock)).map_err(StartError::Pipes)?;
         let unread = Arc::clone(&unread_bytes);
         Builder::new().spawn(move || write_to_server(stdin, lines, &unread)).map_err(StartError::Pipes)?;
 
@@ -149,12 +149,16 @@ pub(super) fn send_to_client(mut line: String) -> io::Result<()> {
 }
 
 /// Pauses while the server is behind with its reading, which bounds the queue. Fails if the event loop has ended.
-fn read_client(events: &SyncSender<Event>, unread_bytes: &AtomicUsize) -> Result<(), SendError<Event>> {
+fn read_client(
+    events: &SyncSender<Event>,
+    unread_bytes: &AtomicUsize,
+    clock: &dyn Clock,
+) -> Result<(), SendError<Event>> {
     let mut input = BufReader::new(io::stdin());
     while let Some(line) = read_line(&mut input, MESSAGE_BYTES_MAX) {
         let is_blank = line.as_ref().is_ok_and(|text| text.trim().is_empty());
         if !is_blank {
-            events.send(Event::ClientLine { line, arrived_at: now() })?;
+            events.send(Event::ClientLine { line, arrived_at: clock.now() })?;
         }
         while unread_bytes.load(Ordering::Relaxed) > UNREAD_BYTES_MAX {
             thread::sleep(Duration::from_millis(10));

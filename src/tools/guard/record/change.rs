@@ -18,7 +18,7 @@ use crate::guard::tool_kind::ToolKind;
 /// An event in the life of a call. Several guards share the journal, and `process` is the one that reports the event.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::guard) enum RecordChange {
-    /// The server has responded, or no response will come. The end of a background task comes without a `tool_kind`.
+    /// The server has responded, or no response will come. Without a `tool_kind`, the tool's name decides it.
     SendEnded { send_number: MessageNumber, outcome: SendOutcome, tool_kind: Option<ToolKind> },
     /// A reply reached the client.
     ReplyDelivered { request_number: MessageNumber, reported_state: State, timing: ReplyTiming, at: Timestamp },

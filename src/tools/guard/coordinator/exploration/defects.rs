@@ -17,6 +17,7 @@ mod wrong_options;
 use std::collections::HashSet;
 
 use super::{DEFAULT, Event, ResponseKind, Setup, World, explore};
+use crate::effort::is_thorough;
 
 /// A deliberate fault in the guard, which the exploration must find.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -63,6 +64,11 @@ fn the_exploration_finds_a_guard_that_replays_a_result_after_another_write() {
         // To shorten the search, start with both writes already sent.
         world.apply(LIGHT_ON).unwrap();
         world.apply(LIGHT_OFF).unwrap();
+        if !is_thorough() {
+            // Shorten it further: "light off" succeeds after its timeout.
+            world.apply(Event::CancelOnTimeout { request: 1 }).unwrap();
+            world.apply(Event::Respond { open_send: 1, response: ResponseKind::Success }).unwrap();
+        }
         let mut path = Vec::new();
         let mut visited = HashSet::new();
         let violation = explore(&world, &mut path, &mut visited).unwrap_err();
@@ -121,6 +127,7 @@ fn the_exploration_finds_a_guard_that_accepts_a_warning_in_another_environment()
 
 /// A warning is *late* if it comes after the client's timeout. It may never be read, so the guard must warn again.
 #[test]
+#[ignore = "slow: it explores four requests"]
 fn the_exploration_finds_a_guard_that_accepts_a_late_warning() {
     // "Light on" is slow, and "light off" overtakes it. A retry of "light on" will now need a warning.
     let off_overtakes_on = [LIGHT_ON, LIGHT_OFF, Event::Respond { open_send: 1, response: ResponseKind::Success }];

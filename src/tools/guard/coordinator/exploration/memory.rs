@@ -66,7 +66,13 @@ impl JournalTable for MemoryJournal {
             } else {
                 record.relevant_to_others_until()
             };
-            if until > request.arrived_at {
+            let has_same_identity =
+                request.identity_digest.is_some() && record.identity_digest == request.identity_digest;
+            let may_reword_identity = request.identity_digest.is_none()
+                && record.identity_digest.is_some()
+                && record.relevant_until() > request.arrived_at;
+            let is_found_by_identity = !is_on_other_server && (has_same_identity || may_reword_identity);
+            if until > request.arrived_at || is_found_by_identity {
                 calls.push(EarlierCall { is_on_other_server, ..self.with_current_state(record.clone(), now) });
             }
         }

@@ -24,7 +24,7 @@ use crate::guard::environment::Environment;
 use crate::guard::record::{Client, END_OF_TIME, GuardProcessId, ReplayLimit, SECOND, State, Timestamp};
 use crate::guard::store::JournalTable as _;
 
-const CLIENT_TIMEOUT: i64 = 20 * SECOND;
+pub(super) const CLIENT_TIMEOUT: i64 = 20 * SECOND;
 /// The shortest default timeout of a known client.
 const EARLY_TIMEOUT: i64 = 5 * SECOND;
 /// The two sets of arguments from which a client chooses, by an `arguments_index`.
@@ -276,7 +276,7 @@ impl World {
 }
 
 impl Setup {
-    fn start_guard(self, process: GuardProcessId) -> Coordinator<RequestIndex> {
+    pub(super) fn start_guard(self, process: GuardProcessId) -> Coordinator<RequestIndex> {
         let guard = process % GUARD_COUNT;
         let directory = if self.has_two_directories { guard } else { 0 };
         let [staging, production] = *ENVIRONMENTS;

@@ -1,10 +1,13 @@
 //! Counts the steps of `SQLite`'s virtual machine, which do not depend on the machine's load as a time would.
 
 use std::sync::atomic::{AtomicI64, Ordering};
+use std::time::Duration;
 
 use rusqlite::{Connection, StatementStatus};
 
 use super::{AFFECTING, AWAITING_FIX, AWAITING_OTHER_CALL};
+use crate::effort::sampled;
+use crate::guard::clock::Clock;
 use crate::guard::coordinator::{CancellationReason, Coordinator, ProxyAction, ReplyContent, Settings};
 use crate::guard::decision::{NewRequest, SafetyOptions};
 use crate::guard::journal::liveness::Liveness;
@@ -19,6 +22,19 @@ fn now() -> Timestamp {
     TIME.fetch_add(1, Ordering::Relaxed)
 }
 
+#[derive(Debug)]
+struct TickingClock;
+
+impl Clock for TickingClock {
+    fn now(&self) -> Timestamp {
+        now()
+    }
+
+    fn timeout(&self, limit: Duration) -> Duration {
+        limit
+    }
+}
+
 /// The real table, in memory. Only guard 0 is alive.
 struct Store {
     connection: Connection,
@@ -27,7 +43,7 @@ struct Store {
 
 impl Store {
     fn table<'a>(&'a self, server: &'a ServerIdentity) -> CallsTable<'a> {
-        CallsTable { connection: &self.connection, server, liveness: &self.liveness }
+        CallsTable { connection: &self.connection, server, liveness: &self.liveness, clock: &TickingClock }
     }
 
     /// The steps of all searches since the last call of this method.
@@ -160,19 +176,18 @@ fn the_cost_of_a_call_does_not_grow_with_the_number_of_failed_calls() {
         Calls::WithIdentityUnderStrict,
         Calls::ThroughNewGuards,
     ];
-    for outcome in &outcomes {
-        for calls in all_calls {
-            // The repeat of an unknown call is refused.
-            if matches!((calls, outcome), (Calls::Identical, Some(SendOutcome::Unknown))) {
-                continue;
-            }
-            let mut session = Session::start(calls);
-
-            let few = session.steps_after(5, outcome.as_ref());
-            let many = session.steps_after(40, outcome.as_ref());
-
-            // Each record that a search reads takes several steps. The end of an index can save one.
-            assert!(0 < many && many < few + 10, "{calls:?} with {outcome:?}: {few} steps, and then {many}");
+    let cases = outcomes.iter().flat_map(|outcome| all_calls.map(|calls| (outcome, calls)));
+    for (outcome, calls) in sampled(cases, 4) {
+        // The repeat of an unknown call is refused.
+        if matches!((calls, outcome), (Calls::Identical, Some(SendOutcome::Unknown))) {
+            continue;
         }
+        let mut session = Session::start(calls);
+
+        let few = session.steps_after(5, outcome.as_ref());
+        let many = session.steps_after(40, outcome.as_ref());
+
+        // Each record that a search reads takes several steps. The end of an index can save one.
+        assert!(0 < many && many < few + 10, "{calls:?} with {outcome:?}: {few} steps, and then {many}");
     }
 }

@@ -75,7 +75,7 @@ impl Observer {
     fn is_silent_failover(&self, write: usize, request: &Request) -> bool {
         let is_repeat_elsewhere =
             !self.is_same_server(write, request.guard) && self.has_arguments(write, request.arguments_index);
-        let is_exempt = self.tool_reads() || self.setup.safety.is_strict || self.has_person_checked(write);
+        let is_exempt = self.tool_reads() || self.has_person_checked(write);
         if !is_repeat_elsewhere || is_exempt || !self.writes[write].may_have_effect() {
             return false;
         }

@@ -36,13 +36,15 @@ impl Observer {
         }
 
         // Excuse 3: The guard may let two identical requests wait for one result. Two environments never share a
-        // result.
+        // result. A request for another server may wait to see whether it is a failover, unless its tool reads.
         let is_identical_request_waiting = self.requests.iter().any(|request| {
-            request.status == RequestStatus::Waiting
-                && request.arguments_index == arguments_index
-                && self.directory(request.guard) == self.directory(guard)
-                && self.environment(request.guard) == self.environment(guard)
-                && (request.guard == guard || !self.setup.has_two_servers)
+            let may_wait = if self.setup.has_two_servers && request.guard != guard {
+                !self.tool_reads()
+            } else {
+                self.directory(request.guard) == self.directory(guard)
+                    && self.environment(request.guard) == self.environment(guard)
+            };
+            may_wait && request.status == RequestStatus::Waiting && request.arguments_index == arguments_index
         });
         if is_identical_request_waiting {
             return false;
