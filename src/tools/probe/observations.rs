@@ -98,6 +98,12 @@ impl Observations {
         replay_trial.first().success()
     }
 
+    /// Whether `reply` has the body of a finished operation, apart from its numbers or its id.
+    pub(super) fn resembles_usual_success(&self, reply: &Reply) -> bool {
+        self.usual_success()
+            .is_none_or(|usual| reply.evidence.same_wording(&usual.evidence) || reply.has_comparable_object_id(usual))
+    }
+
     /// The responses to the separate operations of the calibration checks.
     fn calibration_successes(&self) -> Vec<&Reply> {
         self.usual_success()

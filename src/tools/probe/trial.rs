@@ -144,6 +144,17 @@ impl Exchange {
         reply.says_in_progress && first.reply().is_some_and(|first_error| !reply.is_same_kind_as(first_error))
     }
 
+    /// Whether this retry got the body of the error `first` without its error status, or in MCP without `isError`.
+    pub(super) fn got_error_body_without_status(&self, first: &Self) -> bool {
+        let (Some(error), Some(reply)) = (first.reply(), self.reply()) else { return false };
+        let has_lost_status = if reply.is_tool_result {
+            !error.is_success() && reply.is_success()
+        } else {
+            matches!((error.status, reply.status), (Some(400..), Some(200..300)))
+        };
+        has_lost_status && !reply.excerpt.is_empty() && reply.has_same_content(error)
+    }
+
     pub(super) fn is_rate_limited(&self) -> bool {
         self.status() == Some(429)
     }

@@ -39,7 +39,7 @@ fn each_defect_fails_its_check() {
         (Quirk::NoLock, "concurrent", "duplicate"),
         (Quirk::KeyedByPayload, "new-key", "wrong-replay"),
     ];
-    in_parallel(sampled(cases, 2), |(quirk, check, defect)| {
+    in_parallel(sampled(cases, 5), |(quirk, check, defect)| {
         let extra: &[&str] = match quirk {
             Quirk::ShortRetention => &["--retention=4s"],
             // This defect also causes a real duplicate there.
@@ -107,8 +107,7 @@ fn correct_variations_pass_and_harmless_deviations_warn() {
         (&[Quirk::UniqueItems], &[], "new-key"),
         (&[Quirk::UniqueItems, Quirk::OrderNumbers], &[], "new-key"),
     ];
-    let is_quick =
-        |(quirks, ..): &(&[Quirk], _, _)| matches!(quirks, [Quirk::Gzip | Quirk::KeyInBody | Quirk::RawFingerprint]);
+    let is_quick = |(quirks, ..): &(&[Quirk], _, _)| matches!(quirks, [Quirk::RawFingerprint]);
     in_parallel(cases.into_iter().filter(|case| is_thorough() || is_quick(case)), |(quirks, extra, warnings)| {
         let service = Service::new(quirks);
         // These change how overlapping or abandoned requests look. For the others, the quick checks are enough.
@@ -134,6 +133,27 @@ fn a_lock_that_looks_like_a_handler_error_does_not_pass() {
     let run =
         probe(&Service::new(&[Quirk::StuckOnError, Quirk::LockIs500]), &[DATA, COUNT, OPTIONAL, &[&skip_slow("")]]);
     assert_eq!(run.check("after-error")["defect"], "stuck-key", "{}", run.summary());
+}
+
+#[test]
+fn an_error_that_is_replayed_as_a_success_fails_for_its_lost_status() {
+    let cases: [(&[Quirk], &[&str], &str); 5] = [
+        (&[Quirk::NoReplayMarker], COUNT, "lost-write"),
+        (&[], &[], "lost-write"),
+        (&[Quirk::ErrorWithoutSign], COUNT, "lost-write"),
+        (&[Quirk::ErrorWithoutSign], &[], "lost-write"),
+        (&[Quirk::WritesBeforeError], COUNT, "other-result"),
+    ];
+    in_parallel(sampled(cases, 3), |(quirks, count, defect)| {
+        let service = Service::new(&[&[Quirk::StoresErrors, Quirk::LosesStatus], quirks].concat());
+
+        let run = probe(&service, &[DATA, count, OPTIONAL, &[&skip_slow("")]]);
+
+        let check = run.check("after-error");
+        assert_eq!(check["defect"], defect, "{quirks:?}\n{}", run.summary());
+        assert_eq!(check["summary"], "the retry got the body of the 500, but with the status 200", "{quirks:?}");
+        assert!(check["fix"].as_str().unwrap().starts_with("Store the status"), "{check}");
+    });
 }
 
 #[test]
@@ -345,7 +365,7 @@ fn an_unusable_setup_is_unknown_and_names_the_option() {
         (&[], &[DATA, COUNT, &[r#"--failing-data={"item":"fine"}"#]], "after-error", "--failing-data"),
         (&[], &[DATA, COUNT, &["--restart-command=exit 3"]], "restart", "--restart-command"),
     ];
-    in_parallel(cases, |(quirks, args, id, option)| {
+    in_parallel(sampled(cases, 3), |(quirks, args, id, option)| {
         let skip = skip_slow(id);
         let skip: &[&str] = if is_thorough() { &[] } else { &[&skip] };
         let run = probe(&Service::new(quirks), &[&args.concat(), skip]);

@@ -98,7 +98,7 @@ fn every_format_explains_a_failure_without_credentials() {
         ("junit", ["<failure message=\"2 effects", "<skipped message=\"needs --retention\"/>", "tests=\"15\""]),
         ("json", ["\"status\": \"fail\"", "needs --retention", "\"defect\": \"duplicate\""]),
     ];
-    in_parallel(formats, |(format, expected)| {
+    in_parallel(quick_cases(1, formats), |(format, expected)| {
         let service = Service::start(&[Quirk::IgnoresKey, Quirk::EchoesCredentials]);
         let url = format!("{}?sig=token-of-query", service.url);
         let data = r#"{"item":"<b>\u001b[2J","password":"token-of-body"}"#;
@@ -209,7 +209,7 @@ fn the_scenario_says_if_a_duplicate_after_an_error_is_only_assumed() {
         (Quirk::KeysInMemory, "--skip=history,disconnect,after-error", true),
         (Quirk::WritesBeforeError, "--skip=history,disconnect", false),
     ];
-    in_parallel(cases, |(quirk, skip, is_assumed)| {
+    in_parallel(quick_cases(1, cases), |(quirk, skip, is_assumed)| {
         let service = Service::new(&[quirk]);
 
         probe(&service, &[DATA, COUNT, OPTIONAL, &[skip, "--scenario-out=contract.json"]]);
@@ -237,7 +237,7 @@ fn a_resend_is_approved_on_a_condition_unless_an_error_after_the_effect_was_meas
         Case { quirks: &[], options: &[COUNT, FAILING], is_measured: false },
         Case { quirks: keeps_key, options: &[FAILING], is_measured: false },
     ];
-    in_parallel(quick_cases(3, cases), |Case { quirks, options, is_measured }| {
+    in_parallel(quick_cases(1, cases), |Case { quirks, options, is_measured }| {
         let service = Service::new(quirks);
         probe(&service, &[DATA, &options.concat(), &["--skip=history,disconnect", "--scenario-out=service.json"]]);
 

@@ -1,15 +1,18 @@
 //! MCP tools, over Streamable HTTP and over standard input and output.
 
-use crate::probe::run::{COUNT, NO_DEADLINES, in_parallel, probe, probe_command, program, skip_slow, skip_slowest};
+use crate::probe::run::{
+    COUNT, NO_DEADLINES, in_parallel, probe, probe_command, program, quick_cases, skip_slow, skip_slowest,
+};
 use crate::probe::service::{Quirk, Service};
 use crate::support;
+use crate::support::effort::sampled;
 
 const TOOL: &[&str] = &["--tool=order", "--count-tool=count", r#"--data={"item":"book"}"#];
 const OTHER_DATA: &[&str] = &[r#"--other-data={"item":"lamp"}"#];
 
 #[test]
 fn a_correct_tool_passes_with_its_declared_key() {
-    in_parallel([Quirk::McpSessions, Quirk::McpStateless], |transport| {
+    in_parallel(quick_cases(1, [Quirk::McpSessions, Quirk::McpStateless]), |transport| {
         let service = Service::new(&[transport, Quirk::RequiresKey]);
         let run = probe(&service, &[TOOL, OTHER_DATA, skip_slowest()]);
         assert_eq!((run.code, &*run.with_status("warn")), (0, ""), "{transport:?}\n{}", run.summary());
@@ -31,7 +34,7 @@ fn a_defective_tool_fails_its_check() {
         (Quirk::IgnoresBody, "changed-body"),
         (Quirk::KeyedBySession, "volatile-headers"),
     ];
-    in_parallel(cases, |(quirk, id)| {
+    in_parallel(sampled(cases, 3), |(quirk, id)| {
         let run =
             probe(&Service::new(&[Quirk::McpSessions, quirk]), &[TOOL, OTHER_DATA, &["--skip=history,disconnect"]]);
         assert_eq!(run.check(id)["status"], "fail", "{quirk:?}\n{}", run.summary());
@@ -54,7 +57,7 @@ fn a_tool_call_can_be_given_as_a_plain_body() {
 
 #[test]
 fn a_stdio_server_is_started_and_probed() {
-    in_parallel([("keyed", 0), ("github-create-issue", 1)], |(contract, code)| {
+    in_parallel(quick_cases(1, [("keyed", 0), ("github-create-issue", 1)]), |(contract, code)| {
         let tool =
             ["probe", "--tool=create_charge", "--count-tool=list_charges", "--pointer=/charges", "--format=json"];
         let data = ["-d", "{\n\"customer\": \"acme\",\n\"amountCents\": 4900\n}", "--skip=history"];

@@ -101,6 +101,10 @@ pub(crate) enum Quirk {
     RawFingerprint,
     /// Replays an error instead of releasing the key.
     StoresErrors,
+    /// Replays every stored body with the status 200.
+    LosesStatus,
+    /// The handler's error has a body that does not look like one.
+    ErrorWithoutSign,
     ShortKeys,
     KeyInPath,
     /// Answers every seventh write with 429, and all others until its `Retry-After` has passed.
@@ -488,6 +492,7 @@ impl Service {
                         keys.values().filter(|entry| entry.response.is_some()).max_by_key(|entry| entry.number);
                     stored = latest.and_then(|entry| entry.response.clone()).unwrap_or(stored);
                 }
+                Quirk::LosesStatus => stored.status = 200,
                 Quirk::LosesLocation => stored.headers.clear(),
                 Quirk::EmptyReplay => stored = Response { status: 200, headers: String::new(), body: json!({}) },
                 _ => {}
@@ -505,6 +510,9 @@ impl Service {
         if item == "boom" {
             if self.has(Quirk::WritesBeforeError) {
                 self.write(request);
+            }
+            if self.has(Quirk::ErrorWithoutSign) {
+                return Response { status: 500, headers: String::new(), body: json!({ "note": "see the stock" }) };
             }
             let is_locked = self.has(Quirk::FailsAsLocked);
             return if is_locked { error(409, "the database is locked") } else { error(500, "the handler failed") };

@@ -195,7 +195,7 @@ impl Runner<'_> {
             self.count_until_steady().await;
 
             self.retry_until_final_answer_or(Role::Retry, &request, self.lock_wait(), |retry| {
-                got_same_error(retry, &first)
+                got_same_error(retry, &first) || retry.got_error_body_without_status(&first)
             })
             .await;
         }

@@ -57,6 +57,7 @@ fn is_resend_advised(run: &RunSpec) -> bool {
 fn no_failure_of_any_check_leaves_a_resend_approved() {
     // Each search takes a while without optimisation, and many pairs give the same fields.
     let mut searched = Vec::new();
+    let mut cases = Vec::new();
     for check in Check::all() {
         for &defect in Defect::VARIANTS {
             // A pinned key never comes with another body.
@@ -65,14 +66,16 @@ fn no_failure_of_any_check_leaves_a_resend_approved() {
             let doubt = probe_notes::doubt_from_probe(&run);
             assert!(doubt.as_ref().is_none_or(|doubt| doubt.contains(&check.to_string())), "{check}: {doubt:?}");
             let kind = (Contract { source: None, ..run.settings().contract.clone() }, doubt.is_some());
-            if searched.contains(&(kind.clone(), is_resend_safe)) {
-                continue;
+            if !searched.contains(&(kind.clone(), is_resend_safe)) {
+                searched.push((kind, is_resend_safe));
+                cases.push((check, defect, run, is_resend_safe));
             }
-            searched.push((kind, is_resend_safe));
-
-            assert_eq!(passes_explore(&run), is_resend_safe, "{check}: {defect}");
-            assert_eq!(is_resend_advised(&run), is_resend_safe, "{check}: {defect}");
         }
+    }
+
+    for (check, defect, run, is_resend_safe) in crate::effort::sampled(cases, 4) {
+        assert_eq!(passes_explore(&run), is_resend_safe, "{check}: {defect}");
+        assert_eq!(is_resend_advised(&run), is_resend_safe, "{check}: {defect}");
     }
 }
 

@@ -37,6 +37,7 @@ pub(in crate::probe) enum Cause {
     ReplayDeletesKey,
     ResponseNeverStored,
     ResponseIncomplete,
+    StatusNotStored,
     RetryTakenForChange,
     ClaimNotAtomic,
     ClaimNotAtomicOrRefusalFreesKey,
@@ -131,6 +132,7 @@ impl Cause {
             Self::ReplayDeletesKey => "The key is forgotten after it has been replayed.",
             Self::ResponseNeverStored => "The key is locked, but the response is never stored in place of the lock.",
             Self::ResponseIncomplete => "The service detects the repeat, but has not stored the whole response.",
+            Self::StatusNotStored => "A response is stored without its status, so an error is replayed as a success.",
             Self::RetryTakenForChange => {
                 "The payload's fingerprint includes a value that changes, such as a time or a generated id, or every \
                  repeat is refused without a comparison."
@@ -190,6 +192,7 @@ impl Cause {
             Self::ResponseIncomplete => {
                 "Store the status, body and Location with the key, and return them to every retry."
             }
+            Self::StatusNotStored => "Store the status (in MCP, isError) with the body, and replay both.",
             Self::RetryTakenForChange => {
                 "Fingerprint the body as it arrived, and return the stored response if the fingerprints are equal."
             }

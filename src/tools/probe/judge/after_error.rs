@@ -6,6 +6,7 @@
 //! | 201 | 1 | Pass |
 //! | 201 | 0 | Fail: the write was lost. |
 //! | Anything | 2 | Fail: a duplicate |
+//! | 200, with the body of the 500 | Any | Fail: the service has stored the body without its status. |
 //! | The same 500, from a new run of the handler | 0 | Pass |
 //! | "409, in progress" | 0 or 1 | Fail: the key is *stuck*, because the service did not unlock it after the error. |
 //! | "409, already done" | 0 | Fail: the key is stuck, because it counts as used although nothing was written. |
@@ -13,7 +14,8 @@
 //! | A 500 with another message | 0 | Warning: that message could report a lock. |
 //! | Anything else without a replay marker | No count | Unknown: the retry may have written again. |
 
-use super::{Defect, Finding, Judge, RuleResult, duplicates_untested, fail, pass, unknown, warn};
+use super::{Cause, Defect, Finding, Judge, RuleResult, duplicates_untested, fail, pass, unknown, warn};
+use crate::probe::reply::Reply;
 use crate::probe::trial::{Exchange, ExchangeResult};
 
 /// How the retry of the failed request ended.
@@ -50,6 +52,7 @@ impl Judge<'_> {
         if both_wrote && retry.success().is_none() {
             return Ok(fail(Defect::Duplicate, "the failed request and its retry both wrote"));
         }
+        self.ensure_error_kept_its_status()?;
 
         let outcome = self.outcome_of_retry_after_error();
         Ok(match (outcome, self.counted_effects) {
@@ -60,6 +63,32 @@ impl Judge<'_> {
                 self.finding_without_harm(outcome)
             }
         })
+    }
+
+    /// A client that reads only the status takes a replayed error for a success if it comes as a 200.
+    fn ensure_error_kept_its_status(&self) -> RuleResult {
+        let first = self.trial.first();
+        let retry = self.trial.last();
+        if !retry.got_error_body_without_status(first) {
+            return Ok(());
+        }
+
+        // Some services give all responses the same body, or return the new object even with an error. Unless nothing
+        // was written, such a body may be the true result.
+        let may_be_result = retry.success().is_some_and(|reply| self.observations.resembles_usual_success(reply));
+        let defect = match self.counted_effects {
+            Some(0) => Defect::LostWrite,
+            _ if may_be_result => return Ok(()),
+            None => Defect::LostWrite,
+            Some(_) => Defect::OtherResult,
+        };
+        let summary = match (first.status(), retry.reply()) {
+            (Some(error_status), Some(Reply { status: Some(status), is_tool_result: false, .. })) => {
+                format!("the retry got the body of the {error_status}, but with the status {status}")
+            }
+            _ => "the retry got the text of the error, but without the status isError".to_owned(),
+        };
+        Err(fail(defect, summary).with_cause(Cause::StatusNotStored))
     }
 
     fn outcome_of_retry_after_error(&self) -> RetryOutcome {
