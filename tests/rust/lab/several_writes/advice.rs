@@ -34,6 +34,15 @@ fn the_advice_without_none_has_the_changed_option() {
 }
 
 #[test]
+fn a_write_that_the_expected_number_leaves_out_is_not_blamed_on_a_key() {
+    for upload in [UPLOAD, UPLOAD.keyless()] {
+        let report = Test::new(&["--fault", "none", "--expect", "1"], &[upload, ORDER]).run();
+
+        assert!(report.fix().ends_with("change --expect."), "{}", report.text);
+    }
+}
+
+#[test]
 fn a_count_starts_at_the_write_that_a_separate_run_selects() {
     let test = Test::new(&WITHOUT_NONE, &[LOGIN, ORDER, PAY, CREDIT]);
 

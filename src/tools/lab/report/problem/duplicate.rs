@@ -39,6 +39,11 @@ impl Problem {
             None => Self::of_unknown_request_pair(judgement, simulator),
         };
 
+        // Without a fault or a retry, no key would have prevented the extra effect. `--expect` may leave out a write.
+        if is_fault_free && !judgement.has_possible_retry && matches!(problem, Self::NoKey | Self::NewKey) {
+            return Self::UnexplainedEffects;
+        }
+
         // A misplaced key is the better explanation, unless the API has no keys or there is no retry to blame.
         let is_key_misplaced = judgement.key_places.misplacement_warning(judgement.protocol).is_some();
         let could_key_help = !matches!(problem, Self::KeylessApi | Self::CopiedToKeylessApi | Self::UnexplainedEffects);
