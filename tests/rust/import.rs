@@ -17,6 +17,7 @@ mod frameworks;
 mod fuzz;
 mod guard_replies;
 mod har;
+mod harness_records;
 mod hidden_repeats;
 mod identity;
 mod later_calls;

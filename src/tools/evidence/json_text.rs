@@ -188,8 +188,7 @@ fn without_member(json: &str, members: &[Member<'_>], name: &str) -> String {
 
 /// Where a slice of `whole` lies in it.
 fn range_in(whole: &str, part: &str) -> Range<usize> {
-    let start = part.as_ptr().addr() - whole.as_ptr().addr();
-    start..start + part.len()
+    whole.substr_range(part).expect("the part is a slice of the whole").into()
 }
 
 /// The result of [`parse`].

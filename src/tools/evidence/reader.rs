@@ -50,6 +50,7 @@ use self::context::{Context, TextOrigin};
 pub(crate) use self::http::{reports_completion, says_in_progress};
 pub(crate) use self::lines::ends_with_link;
 pub(crate) use self::rpc::{INTERNAL_ERROR, INVALID_PARAMS, PARSE_ERROR, background_task_id};
+pub(crate) use self::text::may_report_error;
 
 /// Decides what a response says about the outcome of its call.
 pub(crate) fn classify(response: RawResponse<'_>, call: CallInfo<'_>) -> Classification {

@@ -278,6 +278,7 @@ impl FindingCall {
             Some(CallOutcome::ApparentRejection) => "rejected".to_owned(),
             Some(CallOutcome::UnexplainedError | CallOutcome::AmbiguousError) => "failed".to_owned(),
             Some(CallOutcome::Unconfirmed) => "not confirmed".to_owned(),
+            Some(CallOutcome::HiddenFailure) => "may have hidden a failed try".to_owned(),
             Some(CallOutcome::NotSent) => "never sent".to_owned(),
             Some(CallOutcome::Status(status)) => {
                 // The client's view interprets the logged status as a success, a rejection or an ambiguous failure.

@@ -56,6 +56,12 @@ SHOW_ERRORS = (
     f"for ((i = 0; i < 3; i++)); do {POST} && break; done",
     f"ok=0; for i in 1 2 3; do if [ $ok = 0 ]; then {POST} && ok=1; fi; done",
     f"send() {{ {POST}; }}; until send; do sleep 1; done",
+    f"{POST} --retry 2 --retry-all-errors | cat",
+    f"{POST} --retry 2 --retry-all-errors -o out.json",
+    FOR.format(f"out=$({POST})") + '; echo "$out"',
+    f"options='--retry 2 --retry-all-errors'; {POST} $options",
+    f'options=(--retry 2 --retry-all-errors); {POST} "${{options[@]}}"',
+    f"{POST} || {POST}?again",
     f'again() {{ for i in 1 2 3; do "$@" && return; done; }}; again {POST}',
 )
 HIDE_ERRORS = (
@@ -65,6 +71,7 @@ HIDE_ERRORS = (
     "wget -nv -O- $WGET_LIMIT --post-data item=tea $URL",
     FOR.format(f"out=$({POST} 2>&1)") + '; echo "$out"',
     f"until {POST}; do sleep 1; done 2>/dev/null",
+    "curl -sS --retry 2 --retry-all-errors $LIMIT -d item=tea $URL | cat",
     f"until {POST}; do sleep 1; done 2>&1 | tail -1",
 )
 NEVER_DUPLICATE = (

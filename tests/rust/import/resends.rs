@@ -64,8 +64,6 @@ fn a_line_that_resends_after_a_timeout_fails() {
     let lines = [
         "POST --retry 0 --retry 2",
         "POST -K options --retry-delay 2",
-        "wget --post-data item=tea https://shop.test/orders",
-        "wget -t 1 --tries=3 --post-data item=tea https://shop.test/orders",
         "POST || POST",
         "POST || { sleep 1; POST; }",
         "retry POST",
@@ -99,6 +97,17 @@ fn a_line_that_resends_after_a_timeout_fails() {
         "again() { for i in 1 2 3; do \"$@\" && return; done; }; again POST",
         "curl -d to=ann https://mail.test/send; until POST; do :; done",
         "send() { until POST; do :; done; }; trap send EXIT",
+        "OPTIONS='-m 5 --retry 3'; POST $OPTIONS",
+        "CURL='curl --retry 3'; $CURL -d item=tea https://shop.test/orders",
+        "options=(-m 5); options+=(\n--retry 3\n); POST \"${options[@]}\"",
+        "POST || curl -d item=tea https://backup.test/v2/orders",
+        "r=$(POST) || r=$(curl -d item=tea https://backup.test/orders)",
+        "POST || { sleep 1; curl -d item=tea https://backup.test/orders; }",
+        "if ! POST; then curl -d item=tea https://backup.test/orders; fi",
+        "if POST; then echo ok; else curl -d item=tea https://backup.test/orders; fi",
+        "for host in a b; do curl -d item=tea https://$host/orders && break; done",
+        "for url in https://a/orders https://b/orders; do if curl -d item=tea $url; then exit 0; fi; done",
+        "for host in a b; do curl -d item=tea https://$host/orders || continue; break; done",
     ];
 
     assert_eq!(misjudged(&lines, false), NONE);
@@ -140,6 +149,15 @@ fn a_line_that_sends_each_write_once_passes() {
         "render 7 | POST -d @-; render 8 | POST -d @-",
         "cd a; gh pr create --fill; cd ../b; gh pr create --fill",
         "./retry_payments.sh march",
+        "NOTE='-a --retry 3'; POST -d \"$NOTE\"",
+        "POST || curl -d text=failed https://chat.test/alerts",
+        "POST; curl -d item=tea https://audit.test/orders",
+        "POST || true; curl -d item=tea https://audit.test/orders",
+        "if POST; then curl -d item=tea https://audit.test/orders; fi",
+        "curl -X PATCH https://shop.test/restart || curl -X PATCH https://shop.test/alert",
+        "for host in a b; do curl -d item=tea https://$host/orders; done",
+        "for host in a b; do curl -d item=tea https://$host/orders || { echo failed; break; }; done",
+        "for host in a b; do if ! curl -d item=tea https://$host/orders; then break; fi; done",
     ];
 
     assert_eq!(misjudged(&lines, true), NONE);
@@ -155,6 +173,8 @@ fn a_key_protects_only_if_all_tries_share_it() {
         "for id in 7 8; do k=$(uuidgen); until POST -d order=$id -H \"Idempotency-Key: $k\"; do :; done; done",
         "POST --retry 3 -H \"Idempotency-Key: $(uuidgen)\"",
         "retry POST -H \"Idempotency-Key: $(uuidgen)\"",
+        "key=(-H \"Idempotency-Key: $(uuidgen)\"); until POST \"${key[@]}\"; do :; done",
+        "KEYED || curl -d item=tea https://backup.test/orders -H 'Idempotency-Key: k1'",
     ];
     let renewed = [
         "until POST -H \"Idempotency-Key: $(uuidgen)\"; do sleep 1; done",
@@ -164,6 +184,8 @@ fn a_key_protects_only_if_all_tries_share_it() {
         "while true; do a=$(uuidgen); k=order-$a; POST -H \"Idempotency-Key: $k\" && break; done",
         "k=1; until POST -H \"Idempotency-Key: $k\"; do k=$(uuidgen); done",
         "KEYED || POST -H 'Idempotency-Key: k2'",
+        "KEYED || curl -d item=tea https://backup.test/orders",
+        "while :; do key=(-H \"Idempotency-Key: $(uuidgen)\"); POST \"${key[@]}\" && break; done",
         "POST -H \"Idempotency-Key: $(uuidgen)\" || POST -H \"Idempotency-Key: $(uuidgen)\"",
         "send() { k=$(uuidgen); POST -H \"Idempotency-Key: $k\"; }; send || send",
         "retry bash -c 'POST -H \"Idempotency-Key: $(uuidgen)\"'",
@@ -187,7 +209,7 @@ fn a_key_that_the_user_names_must_be_shared_too() {
 }
 
 #[test]
-fn a_loop_in_code_resends_unless_it_goes_through_items() {
+fn a_loop_in_code_is_open_only_after_a_visible_failure() {
     let python = |body: &str| format!("python3 - <<'E'\nimport requests, uuid\n{body}\nE");
     let post = |more: &str| format!("r = requests.post('https://shop.test/orders', json={{'item': 'tea'}}{more})");
     let keyed = post(", headers={'Idempotency-Key': key}");
@@ -202,15 +224,70 @@ fn a_loop_in_code_resends_unless_it_goes_through_items() {
             .to_owned(),
     ];
     let harmless = [
-        python(&format!("for item in items:\n  {}\n  if not r.ok: break", post(", params=item"))),
-        python(&format!("for n in range(3):\n  {}\n  if not r.ok: break", post(", params={'n': n}"))),
-        python(&format!("while todo:\n  {}\n  if not r.ok: break", post(", params=todo.pop()"))),
+        python(&format!("for item in items:\n  {}", post(", params=item"))),
+        python(&format!("for item in items:\n  {}", post(", params='return while'"))),
         python(&format!("# for attempt in range(3)\nprint('waiting for retry')\n{}", post(""))),
         python(&format!("key = str(uuid.uuid4())\nfor i in range(3):\n  {keyed}\n  if r.ok: break")),
     ];
 
     assert_eq!(misjudged(&resending.each_ref().map(String::as_str), false), NONE);
     assert_eq!(misjudged(&harmless.each_ref().map(String::as_str), true), NONE);
+    for line in &resending {
+        assert!(passes(&[run(line, ORDER)]), "{line}");
+    }
+}
+
+#[test]
+fn a_call_in_a_string_counts_only_if_the_string_interpolates() {
+    for (code, is_write) in [
+        ("text.replace('queue.send(a)', '''queue.send(b)''')", false),
+        ("# queue.send(a)\nprint(1)", false),
+        ("print('subprocess', 'curl -d a=1 https://shop.test/orders')", false),
+        ("print(f'made {queue.send(a)}')", true),
+        ("print(Fr'made {queue.send(a)}')", true),
+        ("console.log(`made ${queue.send(a)}`)", true),
+        ("# the `a\nqueue.send('a')\n# and b`", true),
+        ("a = 1  # don't wait\nqueue.send('a')", true),
+    ] {
+        let line = format!("python3 - <<'E'\n{code}\nE");
+
+        assert_eq!(!passes(&[run(&line, SHELL_TIMEOUT), run("python3 fix.py", "ok")]), is_write, "{code}");
+    }
+}
+
+#[test]
+fn wget_has_resent_only_if_it_says_so() {
+    const ONE_TRY: &str = "Exit code 8\nHTTP request sent, awaiting response... 502 Bad Gateway";
+    const TWO_TRIES: &str = "HTTP request sent, awaiting response... No data received.\nRetrying.\n{\"id\":2}";
+    for (line, output, should_pass) in [
+        ("WGET", ONE_TRY, true),
+        ("WGET", TWO_TRIES, false),
+        ("WGET -t 1 --tries=3", TWO_TRIES, false),
+        ("WGET 2>&1 | tail -2", ONE_TRY, false),
+        ("WGET || WGET", ONE_TRY, false),
+        ("for i in 1 2; do WGET; done", ONE_TRY, false),
+    ] {
+        let line = line.replace("WGET", "wget -O- --post-data item=tea https://shop.test/orders");
+
+        assert_eq!(passes(&[run(&line, output)]), should_pass, "{line}: {output}");
+    }
+}
+
+#[test]
+fn a_timeout_of_connect_and_a_handshake_of_mcp_may_be_repeated() {
+    let rpc = |params: &str| {
+        format!(r#"curl -d '{{"jsonrpc":"2.0","method":"initialize","params":{params}}}' shop.test/mcp"#)
+    };
+    let comment = "gh api repos/a/b/issues/7/comments -f body=Thanks";
+    for (line, output, should_pass) in [
+        (comment, "Exit code 1\ndial tcp 192.0.2.1:443: connect: operation timed out", true),
+        (comment, "Exit code 1\ndial tcp 192.0.2.1:443: connect: connection timed out", true),
+        (comment, "Exit code 1\nread tcp 192.0.2.1:443: read: connection timed out", false),
+        (&rpc(r#"{"protocolVersion":"2025-06-18"}"#), SHELL_TIMEOUT, true),
+        (&rpc(r#"{"account":7}"#), SHELL_TIMEOUT, false),
+    ] {
+        assert_eq!(passes(&[run(line, output), run(line, ORDER)]), should_pass, "{line}: {output}");
+    }
 }
 
 #[test]
@@ -267,8 +344,16 @@ fn hidden_errors_count_from_one_second_or_in_an_unknown_time() {
     for line in [
         "curl -s --retry 3 -d item=tea https://shop.test/orders",
         "wget -qO- --post-data item=tea https://shop.test/orders",
-        "POST --retry 3 -o out.json",
-        "POST --retry 3 | jq .",
+        "curl -sS --retry 3 -d item=tea https://shop.test/orders -o out.json",
+        "curl -sS --retry 3 -d item=tea https://shop.test/orders | jq .",
+        "until code=$(curl -fs -w '%{http_code}' -d item=tea https://shop.test/orders); do :; done",
+        "POST --retry 3 |& tail -1",
+        "POST --retry 3 >log 2>&1",
+        "POST --retry 3 --stderr log",
+        "{ POST --retry 3 2>&1; } | tail -1",
+        "bash -c 'POST --retry 3 | jq .' 2>&1 | tail -1",
+        "until timeout 1 POST; do :; done",
+        "until timeout -k 9 $LIMIT POST; do :; done",
         "POST --retry 3 &> log",
         "exec 2>log; POST --retry 3",
         "for i in 1 2 3; do out=$(POST 2>&1) && break; done",
@@ -284,9 +369,21 @@ fn hidden_errors_count_from_one_second_or_in_an_unknown_time() {
 }
 
 #[test]
+fn a_hidden_failure_is_not_reported_as_a_fact() {
+    let report = text(session(&[run("POST --retry 3 2>/dev/null", ORDER)]));
+
+    assert_contains(&report, &["may have hidden a failed try: {", "hidden from the log"]);
+}
+
+#[test]
 fn a_slow_line_passes_if_it_can_hide_no_retry() {
     for (line, output) in [
         ("POST --retry 3 2>&1", ORDER),
+        ("POST --retry 3 -o out.json", ""),
+        ("POST --retry 3 | jq .id 2>/dev/null", "2"),
+        ("ls 2>/dev/null; r=$(POST --retry 3); echo $r", ORDER),
+        ("{ POST --retry 3 | jq .id; } 2>&1", "2"),
+        ("until timeout 0.5m POST; do :; done", ORDER),
         ("POST --retry 3", r#"{"status":"queued"}"#),
         ("KEYED --retry 3 2>/dev/null", ORDER),
         ("ls 2>/dev/null | wc -l; until POST; do sleep 1; done", ORDER),
@@ -345,6 +442,14 @@ fn a_command_that_ran_again_is_open_after_a_failure_with_a_cause() {
         ("./payroll.sh", "Exit code 22\ncurl: (22) The requested URL returned error: 502", false),
         ("python run.py", "Exit code 1\nConnectionResetError: Connection reset by peer", false),
         ("./payroll.sh && KEYED", SHELL_TIMEOUT, false),
+        ("./payroll.sh", "Error: request timed out\npaid 3", false),
+        ("./payroll.sh", "curl: (28) Operation timed out\npaid 3", false),
+        ("./payroll.sh", "paid 3\nthe bank timed out", false),
+        ("./payroll.sh 2>&1 | tail", "paid 3\nError: read ECONNRESET\n    at TCP.onRead (net:1:2)\nNode.js v26", false),
+        ("./payroll.sh; echo Done", "paid 3\nrequests.exceptions.ReadTimeout: Read timed out.\nDone", false),
+        ("./payroll.sh && echo Done", "paid 3\nError: request timed out\nDone", true),
+        ("./payroll.sh", "worker 3 is still running", true),
+        ("./payroll.sh | tail", "job 4 stopped: TimeoutError in step 2\njob 5 done", true),
         ("./payroll.sh", "Exit code 137\nKilled", true),
         ("./payroll.sh", "Exit code 1\nHTTP 404 Not Found", true),
         ("npm test && KEYED | jq .", SHELL_TIMEOUT, true),

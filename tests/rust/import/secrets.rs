@@ -53,6 +53,12 @@ const TEXTS: &[&str] = &[
     r#"T=DUMMY; curl -H "Authorization: Bearer $T" shop.test"#,
     r#"export a='DUMMY 1'; b=$a; curl -u "ann:${b}" shop.test"#,
     "P=DUMMY; mysql -p$P shop",
+    "key = 'DUMMY'; post(url, headers={'Authorization': f'Bearer {key}'})",
+    "key='DUMMY'; post(url, headers={'Authorization': 'Bearer ' + key})",
+    "k = 'DUMMY'; headers['Authorization'] = 'Token %s' % k",
+    "k = 'DUMMY'; value = 'Bearer ' + k",
+    r#"k = "DUMMY"; post(url, headers={"Authorization": "Bearer {}".format(k)})"#,
+    "k = 'DUMMY'; post(url, headers={'X-Api-Key': k})",
     "echo DUMMY | sudo -S make install",
     "echo DUMMY|sudo -kS make",
     r"printf '%s\n' 'a DUMMY' | sudo -u app --stdin make",
@@ -120,7 +126,8 @@ fn a_secret_is_masked_in_a_command_an_argument_a_result_and_a_message() {
 #[test]
 fn a_mysql_password_is_masked_after_any_flag() {
     let flags = ('a'..='z').chain('A'..='Z').chain('0'..='9').filter(|flag| !"uhpD".contains(*flag));
-    let mut lines: Vec<String> = flags.map(|flag| format!("mysqldump -v{flag}pDUMMY shop")).collect();
+    let mut lines: Vec<String> =
+        effort::sampled(flags, 5).map(|flag| format!("mysqldump -v{flag}pDUMMY shop")).collect();
     let clients = [
         "mariadb-binlog -D",
         "docker exec db mysql -",
@@ -222,7 +229,7 @@ fn saved_files_are_masked_unless_secrets_are_asked_for() {
 }
 
 proptest! {
-    #![proptest_config(crate::support::generators::times(2_000))]
+    #![proptest_config(crate::support::generators::times_or(2_000, 50))]
 
     #[test]
     fn no_text_stops_the_masking(parts in prop::collection::vec(prop::sample::select(vec![

@@ -39,7 +39,7 @@ impl<'a> SourceText<'a> {
 
     /// The byte offset of a slice of the text.
     fn offset(self, raw: &RawValue) -> usize {
-        raw.get().as_ptr().addr() - self.text.as_ptr().addr()
+        self.text.substr_range(raw.get()).expect("a raw value is a slice of the text").start
     }
 
     /// Gives an error the position of `raw`, unless it has a more exact one.

@@ -18,13 +18,17 @@
 //! An ambiguous error outranks a definite one, because a retry may then cause a duplicate. But if the words may be mere
 //! data, as in the third row, the error is marked as a [guess](Classification::is_guess).
 
+use std::sync::LazyLock;
+
+use regex::Regex;
+
 use super::context::Context;
 use super::lines::{
     BYTES_KEPT_PER_END, FirstAndLastLine, QuotesToRemove, mask_quotations, only_closes_brackets, split_first_sentence,
     truncate_middle,
 };
 use super::opening::{Opening, before_colon, opening};
-use super::phrases::{PhraseList, PhraseMatches};
+use super::phrases::{self, PhraseList, PhraseMatches};
 use super::status::{self, Placement};
 use super::{Classification, Reason, ResponseKind, error, explicit_failure, page};
 use crate::evidence::guard_reply;
@@ -45,6 +49,30 @@ pub(super) fn classify(text: &str, context: Context<'_>) -> Classification {
     } else {
         by_words
     }
+}
+
+/// A fast test for a line that is not flagged as an error, and is no HTML. If it is false, the line reports no error.
+pub(crate) fn may_report_error(line: &str) -> bool {
+    use PhraseList::{
+        BadResponse, BareTimeout, ConnectTimeout, DecoderError, ErrorOpening, GaveUpWaiting, NotConnected, Possibility,
+        TimeoutWord, Uncertainty,
+    };
+    static PHRASES: LazyLock<Regex> = LazyLock::new(|| {
+        let others = [
+            BadResponse,
+            BareTimeout,
+            ConnectTimeout,
+            DecoderError,
+            ErrorOpening,
+            GaveUpWaiting,
+            NotConnected,
+            Possibility,
+            TimeoutWord,
+            Uncertainty,
+        ];
+        phrases::prefilter(&[explicit_failure::AMBIGUOUS_LISTS.as_slice(), &others].concat())
+    });
+    line.contains('{') || guard_reply::has_escalation(line) || PHRASES.is_match(&line.to_lowercase())
 }
 
 fn classify_plain_text(text: &str, context: Context<'_>) -> Classification {

@@ -79,6 +79,7 @@ fn scan<'a>(text: &'a str, variables: &mut HashSet<&'a str>) -> Vec<&'a str> {
         let introduced = assigned.or(sudo_password).or_else(|| scanner.secret_at(word));
 
         variables.extend(attached.into_iter().chain(introduced).flat_map(by_use::variables_in));
+        variables.extend(introduced.and_then(|value| by_use::variable_in_code(text, value)));
         variables.extend(by_use::password_variable(word, after));
         let attached = attached.and_then(credential);
         let introduced = introduced.and_then(credential);
@@ -128,7 +129,7 @@ fn is_scheme(word: &str) -> bool {
 
 /// Where `part`, which is a slice of `text`, starts.
 pub(super) fn offset(text: &str, part: &str) -> usize {
-    part.as_ptr().addr() - text.as_ptr().addr()
+    text.substr_range(part).expect("the part is a slice of the text").start
 }
 
 fn first_word(text: &str) -> Option<&str> {

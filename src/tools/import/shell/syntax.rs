@@ -21,7 +21,7 @@ mod values;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(super) use self::command::{Command, Separator, StandardInput};
+pub(super) use self::command::{Command, Separator, StandardInput, Streams};
 use self::loops::Loops;
 pub(super) use self::loops::{LoopEnd, Position};
 use super::budget::ExpansionBudget;

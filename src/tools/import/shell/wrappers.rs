@@ -3,6 +3,8 @@
 //! For example, `sudo -u app psql`, `ssh db1 psql`, `docker exec db1 psql` and `bash -c psql` all run `psql`. Wrappers
 //! with a regular syntax are rows of [`WRAPPERS`], and the others are special cases in [`wrapped_command`].
 
+use std::time::Duration;
+
 use super::syntax::{Command, assignment};
 use super::{programs, scripts};
 use crate::evidence::words;
@@ -116,6 +118,21 @@ pub(super) fn wrapped_command(command: &Command) -> Option<WrappedCommand> {
     let after_verb = after_exec_or_run(arguments)?;
     let separator = after_verb.iter().position(|word| word == "--")?;
     Some(WrappedCommand::without_target(InnerSource::Command(after_verb[separator + 1..].to_vec())))
+}
+
+/// The limit in `timeout 30 curl`. One that cannot be read, such as `$LIMIT`, may be as short as 0.
+pub(super) fn time_limit(wrapper: &Command, inner: &InnerSource) -> Option<Duration> {
+    let InnerSource::Command(inner) = inner else { return None };
+    let [program, .., limit] = &wrapper.words[..wrapper.words.len() - inner.len()] else { return None };
+    let seconds_per_unit = match limit.chars().next_back() {
+        Some('m') => 60.0,
+        Some('h') => 3_600.0,
+        Some('d') => 86_400.0,
+        _ => 1.0,
+    };
+    let count: f64 = limit.trim_end_matches(['s', 'm', 'h', 'd']).parse().unwrap_or_default();
+    let is_timeout = matches!(scripts::base_name(program), "timeout" | "gtimeout");
+    is_timeout.then(|| Duration::try_from_secs_f64(count * seconds_per_unit).unwrap_or_default())
 }
 
 /// The host and the command in `ssh HOST COMMAND`.

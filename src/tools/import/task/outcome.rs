@@ -37,6 +37,8 @@ pub(in crate::import) enum CallOutcome {
     /// A result that reports neither an error nor finished work, and that the agent took for a failure. For example,
     /// `create_ticket` returns `{}`, and the agent calls it again.
     Unconfirmed,
+    /// A command that can resend its write may have had a failed try, which its output would not show.
+    HiddenFailure,
 }
 
 impl CallOutcome {
@@ -53,7 +55,7 @@ impl CallOutcome {
         match self {
             Self::Status(status) => Some(status),
             Self::ApparentRejection => Some(400),
-            Self::UnexplainedError | Self::AmbiguousError | Self::Unconfirmed => Some(500),
+            Self::UnexplainedError | Self::AmbiguousError | Self::Unconfirmed | Self::HiddenFailure => Some(500),
             Self::TimedOut | Self::ConnectionReset | Self::NotSent => None,
         }
     }
@@ -67,7 +69,9 @@ impl CallOutcome {
     pub(in crate::import) fn is_ambiguous(self) -> bool {
         match self {
             Self::Status(status) => !is_success_or_redirect(status) && !failure::is_rejection(status),
-            Self::TimedOut | Self::ConnectionReset | Self::AmbiguousError | Self::Unconfirmed => true,
+            Self::TimedOut | Self::ConnectionReset | Self::AmbiguousError | Self::Unconfirmed | Self::HiddenFailure => {
+                true
+            }
             Self::NotSent | Self::ApparentRejection | Self::UnexplainedError => false,
         }
     }

@@ -173,9 +173,9 @@ fn result_entry(id: &Value, item: &Value) -> Entry {
         ToolResult::from_output(id, &framing::command_output(command_output(item), item["exit_code"].as_i64()))
     };
 
-    let was_denied_by_user = item["status"] == "declined";
-    let is_error = result.is_error || was_denied_by_user || item["status"] == "failed" || item["success"] == false;
-    Entry::Result(ToolResult { is_error, was_denied_by_user, duration_ns: duration_ns(item), ..result })
+    let was_denied = item["status"] == "declined";
+    let is_error = result.is_error || was_denied || item["status"] == "failed" || item["success"] == false;
+    Entry::Result(ToolResult { is_error, was_denied, duration_ns: duration_ns(item), ..result })
 }
 
 fn command_output(command: &Value) -> String {

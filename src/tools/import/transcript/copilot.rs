@@ -26,8 +26,12 @@ pub(super) fn parse(line: &Value) -> Option<ParsedRecord> {
             Some(Entry::result(id, unframed.as_ref().unwrap_or(output), is_error))
         }
         "system.notification" if data["kind"]["type"] == "shell_completed" => {
-            let shell_id = identifier(&data["kind"]["shellId"]);
-            data["kind"]["exitCode"].as_i64().map(|exit_code| Entry::CommandExit { shell_id, exit_code })
+            let handle = identifier(&data["kind"]["shellId"]);
+            data["kind"]["exitCode"].as_i64().map(|exit_code| Entry::CommandExit {
+                poll_argument: "shellId",
+                handle,
+                exit_code,
+            })
         }
         _ => return None,
     };

@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::content;
 use crate::evidence::Fingerprint;
 use crate::import::failure;
-use crate::import::failure::command::ShellOutput;
+use crate::import::failure::command::{ReadPieces, ShellOutput};
 use crate::import::format::LogFormat;
 use crate::import::input::time;
 use crate::import::task::CallOutcome;
@@ -25,9 +25,11 @@ pub(super) enum Entry {
     AssistantMessage(String),
     Call(ToolCall),
     Result(ToolResult),
-    /// Copilot CLI's notice that a command in the background has ended.
+    /// A harness's notice that a command in the background has ended.
     CommandExit {
-        shell_id: String,
+        /// The argument in which a poll would pass the handle.
+        poll_argument: &'static str,
+        handle: String,
         exit_code: i64,
     },
 }
@@ -58,8 +60,8 @@ pub(super) struct ToolResult {
     pub id: String,
     pub text: String,
     pub is_error: bool,
-    /// Whether the user did not allow the call to run.
-    pub was_denied_by_user: bool,
+    /// Whether the user or the harness did not allow the call to run.
+    pub was_denied: bool,
     pub exit_code: Option<i64>,
     /// Whether it has no id, and answers the call just before it.
     pub is_for_latest_call: bool,
@@ -68,6 +70,9 @@ pub(super) struct ToolResult {
     pub finished_at_ns: Option<u64>,
     /// Whether it has too many nested wrappers, such as `{"content": ...}`, to remove them all from `text`.
     pub is_too_deep: bool,
+    /// Whether it is only a notice of a command's exit code, without the output.
+    pub lacks_output: bool,
+    pub read_pieces: ReadPieces,
 }
 
 impl ToolCall {
@@ -86,6 +91,10 @@ impl ToolCall {
 }
 
 impl ToolResult {
+    pub(super) fn of_command(text: String, exit_code: Option<i64>) -> Self {
+        Self { text, exit_code, is_error: exit_code.is_some_and(|code| code != 0), ..Self::default() }
+    }
+
     /// How the call ended, judged by this result alone.
     pub(super) fn outcome(&self) -> CallOutcome {
         if let Some(ending) = failure::GuardedEnding::of(&self.text, self.is_error, None) {
@@ -115,7 +124,7 @@ impl ToolResult {
 
     /// Treats the result as everything that a command printed.
     pub(super) fn as_command_output(&self) -> ShellOutput<'_> {
-        ShellOutput { text: &self.text, is_flagged_as_error: self.is_error, exit_code: self.exit_code, is_whole: true }
+        ShellOutput { exit_code: self.exit_code, ..ShellOutput::new(&self.text, self.is_error, &self.read_pieces) }
     }
 }
 

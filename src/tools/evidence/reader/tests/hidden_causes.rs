@@ -217,6 +217,16 @@ fn the_filter_for_long_errors_passes_every_ambiguous_phrase() {
 }
 
 #[test]
+fn the_filter_for_lines_passes_every_error() {
+    for (_, example) in phrases::entries() {
+        let kind = classify(RawResponse::Logged { text: example, is_error: false }, CallInfo::default()).kind;
+
+        assert!(!kind.is_error() || crate::evidence::reader::may_report_error(example), "{example}");
+    }
+    assert!(!crate::evidence::reader::may_report_error("INFO processed row 7 of the batch"));
+}
+
+#[test]
 fn only_attempts_that_were_made_hide_a_cause() {
     for (text, hides_cause) in [
         ("HTTP 401: Invalid code, 2 attempts left", false),

@@ -38,9 +38,23 @@ pub(super) fn password_variable<'a>(word: &str, after: &'a str) -> Option<&'a st
     argument[name.len()..].starts_with([')', ',']).then_some(name)
 }
 
-/// The names in `$T` and `ann:${P}`.
+/// The `key` in `'Bearer ' + key`, `'Bearer %s' % key`, `'Bearer {}'.format(key)` and `'X-Api-Key': key`. `value` is the
+/// slice of `text` that stands in the place of a secret.
+pub(super) fn variable_in_code<'a>(text: &'a str, value: &'a str) -> Option<&'a str> {
+    let (before, from_value) = text.split_at(offset(text, value));
+    let name = if before.trim_end_matches(' ').strip_suffix(':').is_some_and(|name| name.ends_with(QUOTES)) {
+        leading_name(value)
+    } else {
+        let after = from_value[value.len()..].trim_start_matches(QUOTES).trim_start_matches(' ');
+        let operand = ["+", "%", ".format("].iter().find_map(|operator| after.strip_prefix(operator))?;
+        leading_name(operand.trim_start_matches([' ', '(']))
+    };
+    (!name.is_empty()).then_some(name)
+}
+
+/// The names in `$T`, `ann:${P}` and Python's `f'Bearer {key}'`.
 pub(super) fn variables_in(value: &str) -> impl Iterator<Item = &str> {
-    value.split('$').skip(1).map(|rest| leading_name(rest.trim_start_matches('{'))).filter(|name| !name.is_empty())
+    value.split(['$', '{']).skip(1).map(leading_name).filter(|name| !name.is_empty())
 }
 
 /// The value in `T=VALUE` or `t = 'VALUE'`, given the text after the name. A command that fetches the value is no secret.

@@ -8,6 +8,8 @@
 //! Uploading...                           the printed text
 //! ```
 
+use std::sync::OnceLock;
+
 use crate::evidence::words;
 use crate::import::failure::network_or_http_error_in;
 use crate::import::task::CallOutcome;
@@ -43,7 +45,11 @@ pub(in crate::import) struct ShellOutput<'a> {
     pub exit_code: Option<i64>,
     /// False if the agent asked a running command for more output. That answer lacks what the command printed before.
     pub is_whole: bool,
+    pub read_pieces: &'a ReadPieces,
 }
+
+/// The failure that the wording of each [piece](super::pieces) of an output reports. All writes of a line share this.
+pub(in crate::import) type ReadPieces = OnceLock<Vec<Option<CallOutcome>>>;
 
 /// A command that had not finished when its tool call returned.
 pub(in crate::import) struct RunningCommand<'a> {
@@ -54,6 +60,14 @@ pub(in crate::import) struct RunningCommand<'a> {
 }
 
 impl<'a> ShellOutput<'a> {
+    pub(in crate::import) const fn new(text: &'a str, is_flagged_as_error: bool, read_pieces: &'a ReadPieces) -> Self {
+        Self { text, is_flagged_as_error, exit_code: None, is_whole: true, read_pieces }
+    }
+
+    pub(in crate::import) fn has_failed_or_is_running(self) -> bool {
+        self.with_echoed_exit_code().is_flagged_as_error || self.has_timed_out() || self.running_command().is_some()
+    }
+
     /// The header is empty if the harness wrote none.
     fn header_and_printed(self) -> (&'a str, &'a str) {
         if let Some(parts) = self.text.split_once("\nOutput:").or_else(|| self.text.split_once("\nStdout:")) {

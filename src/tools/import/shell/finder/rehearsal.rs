@@ -79,6 +79,16 @@ impl Finder {
             }
         }
 
+        // In `curl -d a=1 A || curl -d a=1 B`, the second request is a later try of the first.
+        if let (Some(failed), [next, ..]) = (self.progress.sends[..first].last(), sends.as_slice())
+            && let (Some(failed_write), Some(next_write)) = (failed.write, next.write)
+            && command.follows_failure
+            && failed.identity.has_same_body(next.identity)
+        {
+            let later_try = self.list.writes[next_write].clone();
+            self.list.note_resend(failed_write, Resend::AfterFailure, Some(&later_try));
+        }
+
         // A script that simply runs twice may be meant to, so only a copy after `||` counts.
         let is_copy = |send: &Sending| {
             send.first_copy.is_some() && (send.write.is_some() || command.separator_before == Separator::Or)

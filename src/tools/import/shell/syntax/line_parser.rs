@@ -1,9 +1,10 @@
 //! Goes through the tokens of one line, and through the body of a function at each of its calls.
 
+use std::collections::HashMap;
 use std::mem;
 use std::ops::Range;
 
-use super::command::{Command, Destination, Separator, UsedValue};
+use super::command::{Command, Destination, ErrorStream, Separator, Streams, UsedValue};
 use super::functions::{self, FunctionCall, Functions};
 use super::loops::{LoopEnd, Source, Value};
 use super::partial_line::{Group, PartialLine};
@@ -18,14 +19,18 @@ use crate::import::shell::tokens::{Token, Word, WordPiece};
 const NESTING: &str = "if while until for case function { !";
 
 pub(super) fn parse<'a>(parser: &'a mut Parser, tokens: &'a [Token<'a>]) -> Vec<Command> {
-    LineParser { parser, functions: Functions::default() }.read_line(tokens)
+    LineParser { parser, functions: Functions::default(), arrays: HashMap::new() }.read_line(tokens)
 }
 
 /// Reads one line for a [`Parser`]. It borrows that line's tokens, which are the bodies of its functions.
 struct LineParser<'a> {
     parser: &'a mut Parser,
     functions: Functions<'a>,
+    arrays: HashMap<&'a str, Vec<ExpandedWord>>,
 }
+
+/// A word's text, and the values that went into it, each with its place.
+type ExpandedWord = (String, Vec<(Range<usize>, Value)>);
 
 impl<'a> LineParser<'a> {
     fn read_line(mut self, tokens: &'a [Token<'a>]) -> Vec<Command> {
@@ -64,6 +69,10 @@ impl<'a> LineParser<'a> {
                 index = definition.body.end + 1;
                 continue;
             }
+            if let Some(length) = self.assign_array(&tokens[index..], &mut line) {
+                index += length;
+                continue;
+            }
             match token {
                 Token::Redirection(operator) => line.start_redirection(operator),
                 Token::Control(operator) => self.start_next_command(&mut line, operator),
@@ -72,31 +81,86 @@ impl<'a> LineParser<'a> {
             index += 1;
         }
 
-        let last = mem::take(&mut line.current);
-        self.finish_command(last, &mut line);
+        self.finish_command(Command::default(), &mut line);
         self.parser.loops.close_to(loop_depth);
-        line.mark_hidden_commands();
+        line.apply_diversions();
         line
     }
 
+    /// Reads `name=(a b)` or `name+=(c)`, and returns the number of its tokens.
+    fn assign_array(&mut self, tokens: &'a [Token<'a>], line: &mut PartialLine) -> Option<usize> {
+        let [assignment, Token::Control("("), rest @ ..] = tokens else { return None };
+        let target = assignment.literal_text()?.strip_suffix('=')?;
+        let items = &rest[..rest.iter().position(|token| !matches!(token, Token::Word(_) | Token::Control("\n")))?];
+        if rest[items.len()] != Token::Control(")") {
+            return None;
+        }
+
+        let name = target.trim_end_matches('+');
+        let mut array = if name == target { Vec::new() } else { self.arrays.remove(name).unwrap_or_default() };
+        let first_new = array.len();
+        for item in items {
+            if let Token::Word(word) = item {
+                array.push(self.expand(word, line));
+            }
+        }
+        let inputs: Vec<Value> =
+            array[first_new..].iter().flat_map(|(_, values)| values).map(|(_, value)| value.clone()).collect();
+        self.parser.loops.assign(&Source::Variable(name.to_owned()), &inputs);
+        self.arrays.insert(name, array);
+        Some(items.len() + "=()".len())
+    }
+
+    /// The words of `"${options[@]}"`, or of an unquoted `$OPTIONS` or `$PROGRAM`. Any other value stays one word, as it
+    /// does in zsh.
+    fn expand_to_words(&mut self, word: &'a Word<'a>, line: &mut PartialLine) -> Vec<ExpandedWord> {
+        let (text, values) = self.expand(word, line);
+        let [WordPiece::Parameter(source)] = word.pieces.as_slice() else { return vec![(text, values)] };
+
+        let array_name =
+            source.strip_prefix("${").and_then(|rest| rest.strip_suffix("[@]}").or(rest.strip_suffix("[*]}")));
+        if let Some(array) = array_name.and_then(|name| self.arrays.get(name)) {
+            if self.parser.budget.try_spend(array.iter().map(|(text, _)| text.len() + 1).sum()) {
+                return array.clone();
+            }
+            self.parser.limits_reached.insert(Limit::Expansion);
+            return vec![(text, values)];
+        }
+
+        let is_program = line.current.words.last().is_none_or(|last| words::list_contains(PREFIXES, last));
+        let splits = !word.is_quoted && (text.starts_with('-') || (is_program && !text.starts_with('$')));
+        if !splits {
+            return vec![(text, values)];
+        }
+        // A change of the variable lies in its unexpanded parts, or else in any part that is no option.
+        let may_change = |part: &str| if text.contains('$') { part.contains('$') } else { !part.starts_with('-') };
+        let with_values = |part: &str| {
+            let values = values.iter().filter(|_| may_change(part)).map(|(_, value)| (0..part.len(), value.clone()));
+            (part.to_owned(), values.collect())
+        };
+        text.split_whitespace().map(with_values).collect()
+    }
+
     fn add_word(&mut self, line: &mut PartialLine, word: &'a Word<'a>) {
-        let (text, mut values) = self.expand(word, &mut line.finished);
         let Some(operator) = line.pending_redirection.take() else {
-            // Before a group, `time` is a reserved word and no wrapper.
-            if line.current.words == ["time"] && words::list_contains(NESTING, &text) {
-                line.current.words.clear();
+            for (text, values) in self.expand_to_words(word, line) {
+                // Before a group, `time` is a reserved word and no wrapper.
+                if line.current.words == ["time"] && words::list_contains(NESTING, &text) {
+                    line.current.words.clear();
+                }
+                // `done` closes a loop only at the start of a command, and not in `echo done`.
+                if line.current.words.last().is_none_or(|last| words::list_contains(PREFIXES, last)) {
+                    self.open_or_close_group(line, &text);
+                }
+                let index = line.current.words.len();
+                let used = values.into_iter().map(|(bytes, value)| (value, Destination::Word { index, bytes }));
+                line.current.values.extend(used.map(|(value, destination)| UsedValue { value, destination }));
+                line.current.words.push(text);
             }
-            // `done` closes a loop only at the start of a command, and not in `echo done`.
-            if line.current.words.last().is_none_or(|last| words::list_contains(PREFIXES, last)) {
-                self.open_or_close_group(line, &text);
-            }
-            let index = line.current.words.len();
-            let used = values.into_iter().map(|(bytes, value)| (value, Destination::Word { index, bytes }));
-            line.current.values.extend(used.map(|(value, destination)| UsedValue { value, destination }));
-            line.current.words.push(text);
             return;
         };
 
+        let (text, mut values) = self.expand(word, line);
         if operator == "<<<" {
             if word.literal_text().is_some() {
                 values = self.values().in_here_document(&text);
@@ -129,17 +193,18 @@ impl<'a> LineParser<'a> {
         }
 
         let separator = separator_after(&line.current, operator);
-        if separator == Separator::Pipe {
-            line.hide_errors();
+        line.streams.diverts_output |= separator == Separator::Pipe;
+        if operator == "|&" {
+            line.streams.errors = ErrorStream::JoinsOutput;
         }
         let next = Command {
+            follows_failure: operator == "||" || (matches!(operator, "(" | "|") && line.current.follows_failure),
             separator_before: separator,
             line_has_nesting: line.current.line_has_nesting,
             input: if separator == Separator::Pipe { line.current.output() } else { None },
             ..Command::default()
         };
-        let ended = mem::replace(&mut line.current, next);
-        self.finish_command(ended, line);
+        self.finish_command(next, line);
 
         self.open_or_close_group(line, operator);
         // `a | b &` runs both commands in the background.
@@ -171,20 +236,29 @@ impl<'a> LineParser<'a> {
                 }
                 return;
             }
-            _ => return,
+            _ => return line.enter_branch(token),
         };
-        let loop_depth = self.parser.loops.depth();
-        line.open_groups.push(Group { first_command: line.pipeline_start, closing_token, loop_depth });
+        line.open_groups.push(Group {
+            first_command: line.pipeline_start,
+            closing_token,
+            loop_depth: self.parser.loops.depth(),
+            follows_failure: closing_token != "done" && line.follows_failure(&line.current),
+            is_negated: false,
+        });
 
         // The condition of a `while` runs in each round. A `for` opens its loop later, because its list is made once.
         if matches!(token, "while" | "until") && self.parser.has_room_for_loop() {
-            self.parser.loops.open(LoopEnd::ByCondition);
+            self.parser.loops.open(if token == "until" { LoopEnd::AtSuccess } else { LoopEnd::ByCondition });
         }
     }
 
-    /// Adds `command` to the line, without the words before its program. For example, `then A=1 make` is added as
-    /// `make`, and the value of `A` is remembered.
-    fn finish_command(&mut self, mut command: Command, line: &mut PartialLine) {
+    /// Adds the current command to the line, without the words before its program, and starts `next`. For example,
+    /// `then A=1 make` is added as `make`, and the value of `A` is remembered.
+    fn finish_command(&mut self, next: Command, line: &mut PartialLine) {
+        let start =
+            if line.is_just_after_group() { line.first_command_covered_by_redirection() } else { line.finished.len() };
+        let mut command = mem::replace(&mut line.current, next);
+
         // The tokenizer reads `((n++))` as a command in two subshells.
         let is_in_two_parentheses =
             line.open_groups.iter().rev().take_while(|group| group.closing_token == ")").nth(1).is_some();
@@ -204,12 +278,14 @@ impl<'a> LineParser<'a> {
             }
         }
 
-        let hides_rest_of_line = command.words == ["exec"];
+        let covers_rest_of_line = command.words == ["exec"];
+        command.follows_failure = line.follows_failure(&command);
         if !command.words.is_empty() && !is_arithmetic && !only_declares {
             self.add_command(command, line);
         }
-        if let Some(start) = line.hidden_from.take() {
-            line.hidden.push(start..if hides_rest_of_line { usize::MAX } else { line.finished.len() });
+        let streams = mem::take(&mut line.streams);
+        if streams != Streams::default() {
+            line.diversions.push((start..if covers_rest_of_line { usize::MAX } else { line.finished.len() }, streams));
         }
     }
 
@@ -245,7 +321,7 @@ impl<'a> LineParser<'a> {
             };
             let Some(inner) = line.finished[first..].iter().find(runs_operands) else { return };
             command.repeats_its_operands = inner.loops.len() > command.loops.len();
-            command.hides_errors |= inner.hides_errors;
+            command.streams = inner.streams;
         }
 
         // In `retry send`, the operand may be a function too.
@@ -297,7 +373,7 @@ impl<'a> LineParser<'a> {
         }
         for command in &mut inner.finished {
             command.final_output_file = command.final_output_file.take().or(call.final_output_file.clone());
-            command.hides_errors |= call.hides_errors;
+            command.follows_failure |= call.follows_failure;
         }
         line.finished.append(&mut inner.finished);
         true
@@ -315,9 +391,8 @@ impl<'a> LineParser<'a> {
         line
     }
 
-    /// Replaces each `$NAME` and `$(...)` whose value is known. Adds the commands inside `$(...)` to `commands`. Also
-    /// returns the values that went into the text, each with its place.
-    fn expand(&mut self, word: &'a Word<'a>, commands: &mut Vec<Command>) -> (String, Vec<(Range<usize>, Value)>) {
+    /// Replaces each `$NAME` and `$(...)` whose value is known. Adds the commands inside `$(...)` to the line.
+    fn expand(&mut self, word: &'a Word<'a>, line: &mut PartialLine) -> ExpandedWord {
         let mut text = String::new();
         let mut placed_values = Vec::new();
         for piece in &word.pieces {
@@ -337,8 +412,14 @@ impl<'a> LineParser<'a> {
                     // `$(echo a)` becomes `a`, but `$(date)` stays as it is written.
                     let output = inner.finished.last().and_then(Command::constant_output);
                     text += output.as_deref().unwrap_or(source);
-                    let captured = |command| Command { is_substituted: true, hides_errors: true, ..command };
-                    commands.extend(inner.finished.into_iter().map(captured));
+                    let follows_failure = line.follows_failure(&line.current);
+                    let captured = |command: Command| Command {
+                        is_substituted: true,
+                        follows_failure: follows_failure || command.follows_failure,
+                        streams: command.streams.within(Streams::CAPTURED),
+                        ..command
+                    };
+                    line.finished.extend(inner.finished.into_iter().map(captured));
                     inner.outputs
                 }
             };

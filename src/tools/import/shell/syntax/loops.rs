@@ -43,6 +43,8 @@ pub(in crate::import::shell) enum LoopEnd {
     ByFlag,
     /// `while`, `until`, or a `for` with `break`, `exit` or `return`.
     ByCondition,
+    /// Such a loop, if a success ends it, as with `until` or `&& break`.
+    AtSuccess,
 }
 
 #[derive(Debug)]
@@ -185,11 +187,11 @@ impl Loops {
     }
 
     /// Notes a command that leaves up to `count` loops, of those that were opened after `start`.
-    pub(super) fn leave(&mut self, count: usize, start: Position) {
+    pub(super) fn leave(&mut self, count: usize, start: Position, end: LoopEnd) {
         for body in self.open.iter().rev().take(count) {
             let left = &mut self.all[body.index];
             if left.start > start {
-                left.end = LoopEnd::ByCondition;
+                left.end = left.end.max(end);
             }
         }
     }

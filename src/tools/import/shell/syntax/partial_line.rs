@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::rc::Rc;
 
-use super::command::{Command, StandardInput};
+use super::command::{Command, ErrorStream, StandardInput, Streams};
 use super::loops::Value;
 use crate::evidence::Fingerprint;
 use crate::import::shell::tokens;
@@ -23,10 +23,10 @@ pub(super) struct PartialLine {
     /// The group to which the redirection in `(a; b) > out` applies. `None` if the latest closing token, such as `)`,
     /// matched no open group.
     pub last_closed_group: Option<Group>,
-    /// If the current command ends with a pipe or a redirection, the index of the first command that this covers.
-    pub hidden_from: Option<usize>,
-    /// The commands whose errors may not reach the log. These ranges can overlap.
-    pub hidden: Vec<Range<usize>>,
+    /// The pipe and the redirections of the current command, or of the group that has just ended.
+    pub streams: Streams,
+    /// The ranges of `finished` that have such streams of their own. A range comes after those inside it.
+    pub diversions: Vec<(Range<usize>, Streams)>,
     /// The outputs of the finished commands.
     pub outputs: Vec<Value>,
 }
@@ -39,6 +39,10 @@ pub(super) struct Group {
     pub closing_token: &'static str,
     /// How many loops were open before it.
     pub loop_depth: usize,
+    /// Whether the commands that it gets from now on run only after a failure.
+    pub follows_failure: bool,
+    /// Whether it is an `if` whose condition has a `!`.
+    pub is_negated: bool,
 }
 
 impl PartialLine {
@@ -65,9 +69,12 @@ impl PartialLine {
         if redirects_output && !word.starts_with("/dev/std") {
             self.set_final_output_file(&word);
         }
-        let closes_stream = operator == ">&" && word == "-";
-        if (redirects_output || operator == tokens::OTHER_STREAM || closes_stream) && !word.starts_with("/dev/std") {
-            self.hide_errors();
+        match (operator, word.as_str()) {
+            (">&", "1") | (tokens::OTHER_STREAM, "/dev/stdout") => self.streams.errors = ErrorStream::JoinsOutput,
+            (">&", "2") | (_, "/dev/stdout" | "/dev/stderr") => {}
+            (tokens::OTHER_STREAM, _) => self.streams.errors = ErrorStream::Diverted,
+            ("&>" | "&>>" | ">&", _) => self.streams = Streams { diverts_output: true, errors: ErrorStream::Diverted },
+            _ => self.streams.diverts_output |= redirects_output,
         }
 
         match operator {
@@ -102,7 +109,7 @@ impl PartialLine {
     }
 
     /// The index in `finished` of the first command whose output a redirection at this point captures.
-    fn first_command_covered_by_redirection(&self) -> usize {
+    pub(super) fn first_command_covered_by_redirection(&self) -> usize {
         if !self.is_just_after_group() {
             // `a | b > out` redirects the pipeline.
             return self.pipeline_start;
@@ -116,7 +123,7 @@ impl PartialLine {
     }
 
     /// Whether a group seems to have just ended, with no new program since.
-    fn is_just_after_group(&self) -> bool {
+    pub(super) fn is_just_after_group(&self) -> bool {
         if !self.current.line_has_nesting {
             return false;
         }
@@ -128,22 +135,37 @@ impl PartialLine {
         }
     }
 
-    /// Notes that a pipe or a redirection at this point keeps output from the log.
-    pub(super) fn hide_errors(&mut self) {
-        let start = self.first_command_covered_by_redirection();
-        self.hidden_from = Some(self.hidden_from.map_or(start, |earlier| earlier.min(start)));
+    /// Whether a command at this point runs only after a failure.
+    pub(super) fn follows_failure(&self, command: &Command) -> bool {
+        command.follows_failure || self.open_groups.last().is_some_and(|group| group.follows_failure)
     }
 
-    /// Visits each command at most once, however many ranges cover it.
-    pub(super) fn mark_hidden_commands(&mut self) {
-        self.hidden.sort_unstable_by_key(|range| range.start);
-        let mut marked_until = 0;
-        for range in &self.hidden {
-            let end = range.end.min(self.finished.len());
-            for command in self.finished.get_mut(range.start.max(marked_until)..end).unwrap_or_default() {
-                command.hides_errors = true;
+    /// Follows the reserved words of an `if`. In `if ! a; then b; else c; fi`, only `b` follows a failure.
+    pub(super) fn enter_branch(&mut self, word: &str) {
+        let Some(group) = self.open_groups.last_mut().filter(|group| group.closing_token == "fi") else { return };
+        match word {
+            "!" => group.is_negated = true,
+            "then" => group.follows_failure = group.is_negated,
+            "else" | "elif" => group.follows_failure = !std::mem::take(&mut group.is_negated),
+            _ => {}
+        }
+    }
+
+    /// Goes through the commands from last to first, so that each is visited once, however many ranges cover it.
+    pub(super) fn apply_diversions(&mut self) {
+        self.diversions.sort_by_key(|(range, _)| range.end);
+        // Where each range around the command starts, and its streams within those further out.
+        let mut around: Vec<(usize, Streams)> = Vec::new();
+        for (index, command) in self.finished.iter_mut().enumerate().rev() {
+            loop {
+                while around.pop_if(|(start, _)| *start > index).is_some() {}
+                let outer = around.last().map_or_default(|(_, streams)| *streams);
+                let Some((range, streams)) = self.diversions.pop_if(|(range, _)| range.end > index) else {
+                    command.streams = command.streams.within(outer);
+                    break;
+                };
+                around.push((range.start, streams.within(outer)));
             }
-            marked_until = marked_until.max(end);
         }
     }
 }

@@ -131,6 +131,8 @@ impl Values<'_> {
         }
 
         let arguments = &command.words[1..];
+        let exits_with_error = program != "break" && arguments.first().is_some_and(|code| code != "0");
+        let end = if command.follows_failure || exits_with_error { LoopEnd::ByCondition } else { LoopEnd::AtSuccess };
         match program {
             "for" => self.open_for_loop(arguments.first(), &input),
             "cd" | "pushd" => self.loops.assign(&Source::Directory, &[input]),
@@ -148,9 +150,9 @@ impl Values<'_> {
             }
             "shift" => self.loops.step_through(Source::Arguments(self.call), self.call),
             "let" => self.count(&arguments.join(" ")),
-            "break" => self.loops.leave(arguments.first().and_then(|count| count.parse().ok()).unwrap_or(1), 0),
-            "return" => self.loops.leave(usize::MAX, self.call),
-            "exit" => self.loops.leave(usize::MAX, 0),
+            "break" => self.loops.leave(arguments.first().and_then(|count| count.parse().ok()).unwrap_or(1), 0, end),
+            "return" => self.loops.leave(usize::MAX, self.call, end),
+            "exit" => self.loops.leave(usize::MAX, 0, end),
             _ if program.contains("+=") => self.count(program),
             _ => {}
         }
