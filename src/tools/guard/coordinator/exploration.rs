@@ -49,7 +49,7 @@ use foldhash::quality::FixedState;
 use self::defects::Defect;
 use self::observer::ResponseKind;
 use self::world::World;
-use crate::effort::is_thorough;
+use crate::effort::{is_thorough, sampled};
 use crate::guard::decision::SafetyOptions;
 use crate::guard::record::Resolution;
 use crate::guard::tool_kind::ToolKind;
@@ -251,7 +251,7 @@ fn simultaneous_requests_never_get_more_successes_than_effects() {
 #[test]
 fn a_slow_reply_to_the_python_sdk_holds_back_its_repeat() {
     assert_one_guard_keeps_promises(Setup { may_time_out_early: true, ..DEFAULT });
-    for safety in [DEFAULT, STRICT] {
+    for safety in sampled([DEFAULT, STRICT], 2) {
         assert_explored(Setup { requests_max: 2, guard_count: 2, may_time_out_early: true, ..safety });
     }
 }

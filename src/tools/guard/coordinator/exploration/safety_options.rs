@@ -1,8 +1,9 @@
 //! Checks that `--strict` and `--identity` never let through a request that the default withholds.
 //!
 //! Two [`Installation`]s, one without options and one with them, get the same events in every order. The search leaves
-//! a path once the options have withheld more, because the servers' histories then differ. All calls have the same
-//! identity, so `--identity` tells none of them apart.
+//! a path once their histories differ: the options have withheld more, or a request has got a result in only one of
+//! them. A client that has read "sent" may ask for a second write. All calls have the same identity, so `--identity`
+//! tells none of them apart.
 
 use std::collections::HashSet;
 use std::hash::BuildHasher as _;
@@ -12,7 +13,7 @@ use foldhash::quality::FixedState;
 use super::memory::MemoryJournal;
 use super::world::{CLIENT_TIMEOUT, GUARD_COUNT};
 use super::{DEFAULT, Defect, STRICT, Setup, is_thorough};
-use crate::guard::coordinator::{CancellationReason, Coordinator, ProxyAction, SendId};
+use crate::guard::coordinator::{CancellationReason, Coordinator, PendingRequest, ProxyAction, ReplyContent, SendId};
 use crate::guard::decision::NewRequest;
 use crate::guard::record::{RecordChange, Resolution, SECOND, SendOutcome, State, Timestamp};
 use crate::guard::store::{JournalTable as _, JournalUpdate};
@@ -63,6 +64,8 @@ struct Installation {
     requests: Vec<Option<usize>>,
     /// The requests that have reached a server.
     sent_requests: Vec<usize>,
+    /// The requests that have got a result, and not a warning or a refusal.
+    requests_with_result: Vec<usize>,
     open_sends: Vec<OpenSend>,
 }
 
@@ -81,22 +84,30 @@ impl Installation {
             ..MemoryJournal::default()
         };
         let guards = journal.live_processes.map(|process| setup.start_guard(process));
-        Self { setup, protection, journal, guards, now: 0, requests: vec![], sent_requests: vec![], open_sends: vec![] }
-    }
-
-    fn possible_effects(&self) -> usize {
-        self.journal.calls.values().filter(|stored| stored.record.state.may_have_effect()).count()
+        Self {
+            setup,
+            protection,
+            journal,
+            guards,
+            now: 0,
+            requests: vec![],
+            sent_requests: vec![],
+            requests_with_result: vec![],
+            open_sends: vec![],
+        }
     }
 
     fn possible_events(&self) -> Vec<Event> {
         let mut events = Vec::new();
         if self.requests.len() < self.setup.requests_max {
             // The guards and the arguments are interchangeable, so the first request is fixed.
-            let choices = if self.requests.is_empty() { 1 } else { 2 };
-            for guard in 0..choices {
-                events.extend(ARGUMENTS[..choices].iter().map(|arguments| Event::Request { guard, arguments }));
+            let guard_count = if self.requests.is_empty() { 1 } else { 2 };
+            // Three requests are only ever repeats, because rewordings would multiply the states.
+            let wordings = if self.requests.is_empty() || self.setup.requests_max > 2 { 1 } else { 2 };
+            for guard in 0..guard_count {
+                events.extend(ARGUMENTS[..wordings].iter().map(|arguments| Event::Request { guard, arguments }));
             }
-        } else if self.guards.iter().flat_map(|guard| &guard.pending).all(|request| request.is_in_flight()) {
+        } else if self.guards.iter().flat_map(|guard| &guard.pending).all(PendingRequest::is_in_flight) {
             // Nothing is left that could be sent.
             return events;
         }
@@ -180,7 +191,10 @@ impl Installation {
                     self.sent_requests.push(request);
                     self.open_sends.push(OpenSend { guard, send_id });
                 }
-                ProxyAction::Reply { receipt, .. } => {
+                ProxyAction::Reply { message: request, answer, receipt } => {
+                    if !matches!(answer, ReplyContent::WithheldWithWarning(_) | ReplyContent::RefusedUntilResolved(_)) {
+                        self.requests_with_result.push(request);
+                    }
                     self.guards[guard].note_reply_written(&mut self.journal, receipt, self.now);
                 }
             }
@@ -197,16 +211,21 @@ fn explore(
 ) -> Result<(), String> {
     for event in protected.possible_events() {
         let mut next = [default.clone(), protected.clone()];
-        next.iter_mut().for_each(|installation| installation.apply(&event));
+        for installation in &mut next {
+            installation.apply(&event);
+        }
+        // A request may wait longer under an option, and so learn that the earlier call had no effect.
+        let rules_out_effect = matches!(event, Event::Resolve { resolution: Resolution::NotApplied, .. });
         path.push(event);
 
         let [default, protected] = &next;
         let has_sent_more = !protected.sent_requests.iter().all(|request| default.sent_requests.contains(request));
-        // A request may wait longer under an option, and learn that the earlier call had no effect.
-        if has_sent_more && protected.possible_effects() > 1 {
+        if has_sent_more && !rules_out_effect {
             return Err(format!("{:?} sent a request that the default withholds: {path:?}", protected.protection));
         }
-        if protected.sent_requests == default.sent_requests && visited.insert(FixedState::default().hash_one(&next)) {
+        let has_same_history = protected.sent_requests == default.sent_requests
+            && protected.requests_with_result == default.requests_with_result;
+        if has_same_history && visited.insert(FixedState::default().hash_one(&next)) {
             explore(default, protected, path, visited)?;
         }
         path.pop();

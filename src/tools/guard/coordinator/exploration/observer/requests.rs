@@ -114,7 +114,8 @@ impl Observer {
         }
         self.missed_writes.extend(writes);
         for request in &mut self.requests {
-            if matches!(request.status, RequestStatus::Waiting | RequestStatus::TimedOut) {
+            // A refused request is decided again if a person answers its form.
+            if !request.has_executed || matches!(request.status, RequestStatus::Waiting | RequestStatus::TimedOut) {
                 request.missed_writes.extend(writes);
             }
         }
