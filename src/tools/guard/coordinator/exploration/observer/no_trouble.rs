@@ -76,7 +76,8 @@ impl Observer {
             return false;
         }
         // The guard must not warn if a later write, such as "create folder", may have fixed the cause of the failure.
-        if self.possibly_fixed_failures.contains(write) {
+        // With two servers, that write may be a parallel call that has waited, and is no fix.
+        if self.possibly_fixed_failures.contains(write) && !self.setup.has_two_servers {
             return false;
         }
         // A slow success of a tool that creates gets the short warning.
