@@ -21,7 +21,7 @@ use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::RegexSet;
 use strum::EnumString;
 
 use crate::evidence::words;
@@ -347,19 +347,42 @@ pub(super) fn entries() -> impl Iterator<Item = (Phrase, &'static str)> {
     })
 }
 
-/// A fast test for lower-case text that may contain a phrase of these lists. It looks for the letters of the phrase's
-/// words in their order, so it accepts more than [`PhraseMatches`] finds.
-pub(super) fn prefilter(lists: &[PhraseList]) -> Regex {
-    let letters = |pattern: &&'static str| match *pattern {
-        ".." | "1+" | "2+" => "",
-        "4xx" => "4[0-9][0-9]",
-        "5xx" => "5[0-9][0-9]",
-        word => word.trim_matches('*'),
-    };
-    let phrases = entries().map(|(phrase, _)| phrase).filter(|phrase| lists.contains(&phrase.list));
-    let alternatives: Vec<_> =
-        phrases.map(|phrase| phrase.patterns.iter().map(letters).collect::<Vec<_>>().join(".*")).collect();
-    Regex::new(&alternatives.join("|")).expect("the words of a phrase are letters and digits")
+/// A fast test for lower-case text that may contain a phrase of some lists. It looks for the letters of each of the
+/// phrase's words anywhere, so it accepts more than [`PhraseMatches`] finds.
+///
+/// One pattern for whole phrases would be slow, because its automaton needs a state for each set of begun phrases.
+pub(super) struct Prefilter {
+    words: RegexSet,
+    /// The indices of each phrase's words.
+    phrases: Vec<Vec<usize>>,
+}
+
+impl Prefilter {
+    pub(super) fn new(lists: &[PhraseList]) -> Self {
+        let letters = |pattern: &&'static str| match *pattern {
+            "4xx" => Some("4[0-9][0-9]"),
+            "5xx" => Some("5[0-9][0-9]"),
+            // Gaps and counts have no letters of their own, and a word such as "of" rules out little.
+            word => Some(word.trim_matches('*')).filter(|letters| letters.len() > 2),
+        };
+        let phrases = entries().map(|(phrase, _)| phrase).filter(|phrase| lists.contains(&phrase.list));
+        let phrases: Vec<Vec<&str>> =
+            phrases.map(|phrase| phrase.patterns.iter().filter_map(letters).collect()).collect();
+
+        let mut words = phrases.concat();
+        words.sort_unstable();
+        words.dedup();
+        let index_of = |word: &&str| words.partition_point(|other| other < word);
+        Self {
+            phrases: phrases.iter().map(|phrase| phrase.iter().map(index_of).collect()).collect(),
+            words: RegexSet::new(&words).expect("the words of a phrase are letters and digits"),
+        }
+    }
+
+    pub(super) fn is_match(&self, text: &str) -> bool {
+        let found = self.words.matches(text);
+        found.matched_any() && self.phrases.iter().any(|phrase| phrase.iter().all(|word| found.matched(*word)))
+    }
 }
 
 #[derive(Default)]

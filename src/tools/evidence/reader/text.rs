@@ -20,8 +20,6 @@
 
 use std::sync::LazyLock;
 
-use regex::Regex;
-
 use super::context::Context;
 use super::lines::{
     BYTES_KEPT_PER_END, FirstAndLastLine, QuotesToRemove, mask_quotations, only_closes_brackets, split_first_sentence,
@@ -57,7 +55,7 @@ pub(crate) fn may_report_error(line: &str) -> bool {
         BadResponse, BareTimeout, ConnectTimeout, DecoderError, ErrorOpening, GaveUpWaiting, NotConnected, Possibility,
         TimeoutWord, Uncertainty,
     };
-    static PHRASES: LazyLock<Regex> = LazyLock::new(|| {
+    static PHRASES: LazyLock<phrases::Prefilter> = LazyLock::new(|| {
         let others = [
             BadResponse,
             BareTimeout,
@@ -70,7 +68,7 @@ pub(crate) fn may_report_error(line: &str) -> bool {
             TimeoutWord,
             Uncertainty,
         ];
-        phrases::prefilter(&[explicit_failure::AMBIGUOUS_LISTS.as_slice(), &others].concat())
+        phrases::Prefilter::new(&[explicit_failure::AMBIGUOUS_LISTS.as_slice(), &others].concat())
     });
     line.contains('{') || guard_reply::has_escalation(line) || PHRASES.is_match(&line.to_lowercase())
 }

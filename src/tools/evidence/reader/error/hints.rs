@@ -6,8 +6,6 @@
 use std::collections::HashSet;
 use std::sync::LazyLock;
 
-use regex::Regex;
-
 use super::message::ErrorMessage;
 use super::unlabelled_status;
 use crate::evidence::reader::lines::{self, FirstAndLastLine};
@@ -68,8 +66,8 @@ pub(super) fn hides_earlier_attempts(message: &ErrorMessage<'_>, explicit: Optio
 /// Whether an error ends with a connection that was not made, and an earlier line reports a timeout or the like.
 fn lists_ambiguous_attempt(message: &ErrorMessage<'_>, text: &str) -> bool {
     // An error can have many thousands of lines, and few of them are worth matching.
-    static MAY_BE_AMBIGUOUS: LazyLock<Regex> = LazyLock::new(|| {
-        phrases::prefilter(&[explicit_failure::AMBIGUOUS_LISTS.as_slice(), &[PhraseList::BareTimeout]].concat())
+    static MAY_BE_AMBIGUOUS: LazyLock<phrases::Prefilter> = LazyLock::new(|| {
+        phrases::Prefilter::new(&[explicit_failure::AMBIGUOUS_LISTS.as_slice(), &[PhraseList::BareTimeout]].concat())
     });
 
     let phrases_in =
