@@ -449,6 +449,7 @@ fn a_command_that_ran_again_is_open_after_a_failure_with_a_cause() {
         ("./payroll.sh; echo Done", "paid 3\nrequests.exceptions.ReadTimeout: Read timed out.\nDone", false),
         ("./payroll.sh && echo Done", "paid 3\nError: request timed out\nDone", true),
         ("./payroll.sh", "worker 3 is still running", true),
+        ("./payroll.sh; grep -n EOF a.go", "paid 3\n147-if errors.Is(err, io.ErrUnexpectedEOF) {\n148-}", true),
         ("./payroll.sh | tail", "job 4 stopped: TimeoutError in step 2\njob 5 done", true),
         ("./payroll.sh", "Exit code 137\nKilled", true),
         ("./payroll.sh", "Exit code 1\nHTTP 404 Not Found", true),
