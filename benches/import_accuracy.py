@@ -1,6 +1,7 @@
 """Measures the false alarms of `retryscope import`, and the share of spliced timeouts that it finds.
 
     python3 benches/import_accuracy.py LOGS PROGRAM [--part tuning|all] [--before OLDER_PROGRAM]
+    python3 benches/import_accuracy.py CLONES PROGRAM --coding-agents [--before OLDER_PROGRAM]
 
 LOGS is a checkout of https://github.com/eval-sys/mcpmark-community-experiments at commit 92db83e. Each benchmark task
 was run many times, so the logs are split by task: no task of the held-out part has a run in the tuning part.
@@ -14,11 +15,16 @@ was run many times, so the logs are split by task: no task of the held-out part 
 The script lists the findings that lack a label, and counts them as false. It also runs `--check` on each log, with
 and without `--strict`. It counts the logs that fail, those that list an open call, and those whose exit code differs
 from that of `--before`.
+
+CLONES has a `git clone --mirror` of each repository in `import_repositories.txt`, at `OWNER/NAME`. The script checks
+the largest log of each agent session in them. It also takes a fixed random sample of the logs that fail, for which
+`import_labels.json` says whether the alarm is `useful`: a write may really have had a second effect.
 """
 
 import argparse
 import hashlib
 import json
+import re
 import subprocess
 import tempfile
 from collections import Counter
@@ -30,6 +36,9 @@ from typing import Any
 Json = dict[str, Any]
 
 LABELS = Path(__file__).with_name("import_labels.json")
+REPOSITORIES = Path(__file__).with_name("import_repositories.txt")
+SHELL_TOOL = re.compile(rb'"(name|toolName|tool)": ?"([Bb]ash|[Ss]hell|Execute|exec|(exec|shell|run_shell)_command)"')
+SAMPLED_FAILURES = 20
 # Some logs are an empty array. The figures were measured on a copy of the repository that lacks the two largest.
 LOG_BYTES = range(3, 4 << 20)
 SPLICES_PER_LOG = 3
@@ -100,21 +109,72 @@ def run_check(program: Path, log: Path, options: str) -> subprocess.CompletedPro
     return result
 
 
-def report_checks(program: Path, before: Path | None, root: Path, logs: list[Path], options: str) -> None:
+def report_checks(program: Path, before: Path | None, root: Path, logs: list[Path], options: str) -> list[Path]:
+    """Returns the logs that fail."""
     counts: Counter[str] = Counter()
+    failures: dict[Path, int] = {}
     for log in logs:
         result = run_check(program, root / log, options)
-        counts["failed"] += result.returncode != 0
+        if result.returncode != 0:
+            failures[log] = result.returncode
         if result.stdout and json.loads(result.stdout).get("openCalls"):
             counts["open"] += 1
             print(f"open call: {log} (exit code {result.returncode})")
         if before and (earlier := run_check(before.resolve(), root / log, options).returncode) != result.returncode:
             counts["changed"] += 1
             print(f"exit code {earlier} -> {result.returncode}: {log}")
-    print(f"logs that fail {options}: {counts['failed']} of {len(logs)}")
+    print(f"logs that fail {options}: {len(failures)} of {len(logs)}, by exit code {dict(Counter(failures.values()))}")
     print(f"logs that list an open call: {counts['open']} of {len(logs)}")
     if before:
         print(f"exit codes changed: {counts['changed']} of {len(logs)}")
+    return list(failures)
+
+
+def git(clone: Path, *arguments: str) -> bytes:
+    """Empty if the clone lacks the object, as a partial copy may."""
+    return subprocess.run(["git", "-C", clone, *arguments], capture_output=True, check=False).stdout
+
+
+def session_logs(clone: Path) -> Iterator[bytes]:
+    """The largest log of each session that has used a shell. The Entire CLI stores a copy at each checkpoint."""
+    largest: dict[str, tuple[int, str]] = {}
+    refs = git(clone, "for-each-ref", "--format=%(refname)").decode().split()
+    for ref in (ref for ref in refs if "entire/checkpoints" in ref):
+        # A line is "MODE TYPE OBJECT SIZE", a tab and the path.
+        lines = (line.split("\t") for line in git(clone, "ls-tree", "-rl", ref).decode().splitlines())
+        files = {Path(path): facts.split()[2:] for facts, path in lines}
+        for path, (blob, size) in files.items():
+            metadata = files.get(path.with_name("metadata.json"))
+            if path.name == "full.jsonl" and metadata and size.isdigit():
+                session = json.loads(git(clone, "cat-file", "blob", metadata[0]) or "{}").get("session_id", blob)
+                largest[session] = max(largest.get(session, (0, "")), (int(size), blob))
+    logs = (git(clone, "cat-file", "blob", blob) for _, blob in largest.values())
+    return filter(SHELL_TOOL.search, logs)
+
+
+def write_session_logs(clones: Path, target: Path) -> list[Path]:
+    """Each log is named after its contents."""
+    logs = set()
+    for repository in (line for line in REPOSITORIES.read_text().splitlines() if not line.startswith("#")):
+        if not (clones / repository).is_dir():
+            raise SystemExit(f"{clones / repository} is missing")
+        for contents in session_logs(clones / repository):
+            log = Path(repository, f"{hashlib.sha256(contents).hexdigest()[:12]}.jsonl")
+            (target / repository).mkdir(parents=True, exist_ok=True)
+            (target / log).write_bytes(contents)
+            logs.add(log)
+    return sorted(logs)
+
+
+def report_coding_agents(program: Path, before: Path | None, clones: Path) -> None:
+    with tempfile.TemporaryDirectory() as scratch:
+        logs = write_session_logs(clones, Path(scratch))
+        failures = report_checks(program, before, Path(scratch), logs, "--check")
+    labels: dict[str, Json] = json.loads(LABELS.read_text())
+    # The names are hashes, so their order is random.
+    sample = sorted(log.stem for log in failures)[:SAMPLED_FAILURES]
+    verdicts = Counter(labels[name]["label"] if name in labels else f"unlabelled: {name}" for name in sample)
+    print(f"{len(sample)} random failures: {dict(verdicts)}")
 
 
 def arguments_of(call: Json) -> Json:
@@ -224,8 +284,12 @@ def main() -> None:
     parser.add_argument("program", type=Path)
     parser.add_argument("--part", choices=["held-out", "tuning", "all"], default="held-out")
     parser.add_argument("--before", type=Path, help="another build, whose exit codes are compared")
+    parser.add_argument("--coding-agents", action="store_true", help="check the logs in a folder of clones")
     options = parser.parse_args()
     program = options.program.resolve()
+    if options.coding_agents:
+        report_coding_agents(program, options.before, options.logs)
+        return
     logs = logs_in(options.logs, options.part)
     if not logs:
         parser.error(f"{options.logs} has no messages.json")
