@@ -4,6 +4,7 @@
 //! |---|---|
 //! | The second argument of a login | `smtp.login('ann', 'abc')` |
 //! | A variable that stands in the place of a secret | `T=abc; curl -H "Authorization: Bearer $T"` |
+//! | The same in code | `k = 'abc'; headers = {'Authorization': 'Bearer ' + k}` |
 //! | The input of `sudo -S` | `echo abc \| sudo -S make` |
 
 use super::values::{leading_quotation, leading_value, take_until};
