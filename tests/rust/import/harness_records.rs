@@ -132,6 +132,8 @@ fn a_notice_is_the_result_of_its_command_from_then_on() {
             true,
         ),
         ("repeated first", vec![retry(), notice(7)], false),
+        ("timeout, read early", vec![read_output(CURL_TIMEOUT), notice(0), later_write()], false),
+        ("progress, read early", vec![read_output("Sending"), notice(0), later_write()], true),
         ("repeated after a success", vec![notice(0), retry()], false),
     ] {
         assert_eq!(passes([vec![bash(ORDER, STARTED)], later].concat()), should_pass, "{case}");
@@ -149,6 +151,8 @@ fn a_notice_settles_a_script_that_runs_again_afterwards() {
         ("unread failure", MOVED, vec![notice(1), rerun()], false),
         ("ordinary failure", MOVED, vec![notice(1), read_output("No such month"), rerun()], true),
         ("hidden timeout", MOVED, vec![notice(0), read_output("Error: timed out"), rerun()], false),
+        ("timeout, read early", MOVED, vec![read_output("Error: timed out"), notice(0), rerun()], false),
+        ("progress, read early", MOVED, vec![read_output("Paying"), notice(0), rerun()], true),
         ("by choice", STARTED, vec![notice(1), rerun()], true),
         ("by choice, timed out", STARTED, vec![notice(124), rerun()], false),
     ] {
