@@ -27,8 +27,9 @@ def service(exercise, stem):
 def test_the_readme_commands_fail_for_the_starter(exercise):
     readme = (exercise.folder / "README.md").read_text()
     lab, probe = re.findall(r"```sh\n(retryscope .*?)\n```", readme, re.DOTALL)
-    result = exercise.execute(["sh", "-c", lab.replace("--format text", "--format json")])
-    outcome = json.loads(result.stdout.splitlines()[-1])["result"]
+    result = exercise.execute(["sh", "-c", lab.replace(" -- ", " --format json -- ")])
+    without_fault, outcome = json.loads(result.stdout)["runs"]
+    assert (without_fault["fault"], without_fault["charges"], outcome["fault"]) == ("none", 1, "lost-ack")
     assert (result.returncode, outcome["charges"], outcome["keys"], outcome["report"]) == (1, 2, 2, "completed")
     with service(exercise, "service") as address:
         result = exercise.execute(["sh", "-c", probe.replace("127.0.0.1:3000", address) + " --format json"])
