@@ -42,6 +42,22 @@ fn a_defective_tool_fails_its_check() {
 }
 
 #[test]
+fn an_error_that_is_replayed_without_is_error_fails() {
+    let stores_errors = [Quirk::McpSessions, Quirk::StoresErrors, Quirk::ErrorWithoutSign];
+    let after_error = |quirks: &[Quirk]| {
+        let options = [r#"--failing-data={"item":"boom"}"#, &skip_slow("")];
+        probe(&Service::new(quirks), &[TOOL, &options]).check("after-error").clone()
+    };
+
+    let with_flag = after_error(&stores_errors);
+    let without_flag = after_error(&[&stores_errors[..], &[Quirk::LosesStatus]].concat());
+
+    assert_ne!(with_flag["status"], "fail", "{with_flag}");
+    assert_eq!(without_flag["defect"], "lost-write", "{without_flag}");
+    assert_eq!(without_flag["summary"], "the retry got the text of the error, but without the status isError");
+}
+
+#[test]
 fn a_tool_call_can_be_given_as_a_plain_body() {
     let call = |name: &str, item: &str| {
         let params = format!(r#"{{"name":"{name}","arguments":{{"item":"{item}","idempotencyKey":"x"}}}}"#);

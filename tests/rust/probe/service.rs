@@ -285,8 +285,8 @@ impl Service {
             (_, Some("order")) if lacks_header => ("error", json!({ "code": -32_020 })),
             (_, Some("order")) => {
                 let Response { status, body, .. } = self.post(&request, &mut connection).await;
-                let text =
-                    body["error"].as_str().map_or_else(|| format!("created order {}", body["id"]), str::to_owned);
+                let error = body["error"].as_str().or_else(|| body["note"].as_str());
+                let text = error.map_or_else(|| format!("created order {}", body["id"]), str::to_owned);
                 ("result", json!({ "content": [{ "type": "text", "text": text }], "isError": status >= 400 }))
             }
             _ => ("error", json!({ "code": -32_601 })),
