@@ -132,9 +132,9 @@ other means failed. A run fails if the client reports failed although its write 
 timeout.
 
 Exit status: 0 if every run passes; 1 if one fails, or is unknown or untested; 2 for invalid \
-input, a client that cannot start or an unreachable upstream; 128+n after signal n. Without a client command, only a \
-duplicate gives 1, and nothing does on the screen or under --mcp-stdio, unless you pass --expect, --strict or \
---at-most-once.
+input or if the lab cannot run the test, as with an unreachable upstream; 128+n after signal n. Without a client \
+command, only a duplicate gives 1, and nothing does on the screen or under --mcp-stdio, unless you pass --expect, \
+--strict or --at-most-once.
 
 The man page explains each option in full: retryscope man | man -l -";
 
