@@ -294,7 +294,7 @@ impl Ledger {
         self.task_results[task].first_success.is_some() || self.tasks.all[task].client_saw_success()
     }
 
-    fn has_duplicated_task(&self) -> bool {
+    pub(crate) fn has_duplicated_task(&self) -> bool {
         self.task_results.iter().any(|task_result| task_result.is_duplicated)
     }
 

@@ -89,6 +89,15 @@ impl Ledger {
         Some(if is_same { OperationIdComparison::Same } else { OperationIdComparison::Different })
     }
 
+    /// Whether the second call is the client's next step, and no repeat of the first. For example, `POST /orders`
+    /// follows a `PUT /customers/7` that has succeeded.
+    pub(crate) fn is_next_step(&self, calls: [usize; 2]) -> bool {
+        let [first, second] = calls.map(|call| &self.tasks.all[self.task_of(call)]);
+        first.client_saw_success()
+            && !second.began_while_other_task_awaited_retry
+            && !first.identity.has_route_or_fields_of(&second.identity)
+    }
+
     /// Whether two calls come from the same caller, judging by their credentials.
     pub(crate) fn have_same_caller(&self, calls: [usize; 2]) -> bool {
         let [first, second] = calls.map(|call| self.task_identity(self.task_of(call)).caller);

@@ -26,6 +26,8 @@ pub(crate) struct RepeatedEffect {
     /// request lacks that field, or has an idempotency key, which the service should have used instead.
     pub operation_id_comparison: Option<OperationIdComparison>,
     pub has_same_caller: bool,
+    /// Whether these are two steps of the client, which the trace pairs only because fewer effects were expected.
+    pub is_next_step: bool,
 }
 
 impl RepeatedEffect {
@@ -36,6 +38,7 @@ impl RepeatedEffect {
             second: *second,
             operation_id_comparison: ledger.compare_operation_ids(both_calls),
             has_same_caller: ledger.have_same_caller(both_calls),
+            is_next_step: !ledger.has_duplicated_task() && ledger.is_next_step(both_calls),
         }
     }
 

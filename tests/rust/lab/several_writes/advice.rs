@@ -35,10 +35,27 @@ fn the_advice_without_none_has_the_changed_option() {
 
 #[test]
 fn a_write_that_the_expected_number_leaves_out_is_not_blamed_on_a_key() {
-    for upload in [UPLOAD, UPLOAD.keyless()] {
-        let report = Test::new(&["--fault", "none", "--expect", "1"], &[upload, ORDER]).run();
+    let cases =
+        [("none", UPLOAD.keyless()), ("lost-ack", UPLOAD), ("lost-request", UPLOAD.keyless()), ("none", UPLOAD)];
+    for (fault, upload) in cases {
+        let test = Test::new(&["--fault", fault], &[upload, ORDER]);
 
+        let report = test.with(&["--expect", "1"]).run();
+
+        assert_eq!(report.effects, [[1, 1]]);
         assert!(report.fix().ends_with("change --expect."), "{}", report.text);
+    }
+}
+
+#[test]
+fn a_retry_that_duplicates_is_blamed_on_its_key_even_if_the_expected_number_is_too_low() {
+    for after_failure in [AfterFailure::Retry, AfterFailure::Reword] {
+        let steps = [ORDER.keyless().or(after_failure), PAYMENT];
+
+        let report = Test::new(&WITHOUT_NONE, &steps).with(&["--expect", "1"]).run();
+
+        assert_eq!(report.effects, [[2, 1]]);
+        assert!(report.fix().contains("Pin the key"), "{}", report.text);
     }
 }
 

@@ -35,6 +35,7 @@ impl Problem {
         }
 
         let problem = match &judgement.repeated_effect {
+            Some(pair) if pair.is_next_step => Self::UnexplainedEffects,
             Some(pair) => Self::of_known_request_pair(pair, judgement, simulator, options),
             None => Self::of_unknown_request_pair(judgement, simulator),
         };
