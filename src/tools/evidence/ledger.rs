@@ -129,6 +129,8 @@ pub struct Ledger {
     // The effects credited so far.
     total_effects: usize,
     calls_with_effect: HashSet<CallId>,
+    /// How many deliveries were credited with an effect before any credit to their task was a guess.
+    deliveries_with_certain_effect: usize,
     /// The keys under which each task has taken effect.
     keys_with_effect: HashSet<(TaskId, Fingerprint)>,
     endpoints_with_credited_effect: HashSet<Fingerprint>,
@@ -141,6 +143,8 @@ pub struct Ledger {
     expectation: Option<Expectation>,
     /// The requests that wrote nothing in a run without a fault.
     earlier_non_writes: KnownNonWrites,
+    /// That run's result of [`Self::selected_writes_in_wider_count`].
+    earlier_selected_writes: Option<usize>,
     /// How the lab itself may have kept a write from taking effect, as by refusing one that is too large.
     interference: Interference,
     /// The possible retries that went to a route outside `--match`, and may have taken effect there.

@@ -58,6 +58,9 @@ impl Ledger {
         }
 
         self.any_bulk_request_took_effect |= self.is_bulk_request(task);
+        if self.deliveries[id].effects == 0 && !self.task_results[task].was_credited_by_guess {
+            self.deliveries_with_certain_effect += 1;
+        }
         self.deliveries[id].effects += 1;
         self.task_results[task].first_delivery_with_effect.get_or_insert(id);
         self.update_effect_totals(call);

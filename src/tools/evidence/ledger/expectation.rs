@@ -226,10 +226,15 @@ impl Judge<'_> {
 
     /// Whether a retry has taken effect in place of a later write outside `--match`. The lab does not see whether that
     /// write had its effect, or was only replayed from an earlier run.
+    ///
+    /// If the retry is reworded, or the later write is skipped, only the run without a fault shows the difference. For
+    /// example, one payment and one order made up its total of 2, and now two payments do.
     fn unmatched_write_may_hide_duplicate(&self) -> bool {
         let ledger = self.ledger;
         let has_duplicate = ledger.task_results.iter().any(|task_result| task_result.is_duplicated_without_guess);
-        ledger.has_count() && ledger.has_later_unmatched_write && has_duplicate
+        let has_more_selected_writes =
+            ledger.earlier_selected_writes.is_some_and(|earlier| ledger.deliveries_with_certain_effect > earlier);
+        has_more_selected_writes || (ledger.has_count() && ledger.has_later_unmatched_write && has_duplicate)
     }
 
     /// Whether a task succeeded without an effect, and the same request took effect in an earlier run.

@@ -273,12 +273,50 @@ fn nor_does_a_replay_from_before_the_lab_started() {
 
 #[test]
 fn nor_does_the_replay_of_a_write_outside_the_match() {
-    let steps = [PAYMENT.keyless(), ORDER.with_key(Key::Fixed)];
+    for after_failure in [AfterFailure::Retry, AfterFailure::Reword] {
+        let steps = [PAYMENT.keyless().or(after_failure), ORDER.with_key(Key::Fixed)];
 
-    let report = Test::new(&WITH_NONE, &steps).with(&["--match", "POST /payments"]).run();
+        let report = Test::new(&WITH_NONE, &steps).with(&["--match", "POST /payments"]).run();
 
-    assert_eq!(report.effects, [[1, 1], [2, 0]]);
-    assert_eq!(report.result()["doubts"], json!(["identical-tasks"]), "{}", report.text);
+        assert_eq!(report.effects, [[1, 1], [2, 0]]);
+        assert_eq!(report.result()["doubts"], json!(["identical-tasks"]), "{}", report.text);
+    }
+}
+
+#[test]
+fn nor_does_a_skipped_write_outside_the_match() {
+    let cases: [(_, &[Step]); 4] = [
+        (AfterFailure::Reword, &[]),
+        (AfterFailure::Retry, &[CREDIT]),
+        (AfterFailure::Retry, &[]),
+        (AfterFailure::Reword, &[CREDIT]),
+    ];
+    for (after_failure, later_steps) in effort::sampled(cases, 2) {
+        let without_order = [&[PAYMENT.with_key(Key::NewEachTime).or(after_failure)], later_steps].concat();
+        let with_order = [&without_order[..], &[ORDER]].concat();
+
+        let report =
+            Test::varying(&WITH_NONE, &[&with_order, &without_order]).with(&["--match", "POST /payments"]).run();
+
+        assert_eq!(report.effects[1][0], 2);
+        assert_eq!(report.status, 1, "{}", report.text);
+    }
+}
+
+#[test]
+fn a_retry_with_a_pinned_key_passes_beside_writes_outside_the_match() {
+    let cases: [&[Step]; 4] = [
+        &[PAYMENT.or(AfterFailure::Reword), ORDER],
+        &[PAYMENT, ORDER, PAYMENT, ORDER],
+        &[PAYMENT.or(AfterFailure::Reword), ORDER, CREDIT],
+        &[PAYMENT, LOG, PAYMENT],
+    ];
+    for steps in effort::sampled(cases, 2) {
+        let report = Test::new(&WITH_NONE, steps).with(&["--match", "POST /payments"]).run();
+
+        assert!(report.effects.iter().flatten().all(|effects| *effects <= 1), "{:?}", report.effects);
+        report.assert_passes();
+    }
 }
 
 #[test]
