@@ -48,7 +48,7 @@ from pathlib import Path
 from time import monotonic
 from typing import Any, Generic, Literal, NamedTuple, Protocol, TypedDict, TypeVar, Union, cast
 
-__version__ = "0.2.3"
+__version__ = "0.2.4"
 
 POSTGRES_TABLE = "public.once_operations"
 ATTEMPTS = 4

@@ -25,7 +25,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import { debuglog, inspect, isDeepStrictEqual, types } from "node:util";
 
-export const VERSION = "0.2.3";
+export const VERSION = "0.2.4";
 
 const POSTGRES_TABLE = "public.once_operations";
 const ATTEMPTS = 4;

@@ -18,14 +18,14 @@ struct Invocation {
 
 /// Intended differences, as the release, a part of the command, and the changed fields.
 const CORRECTIONS: [(&str, &str, &[&str]); 7] = [
-    // The two releases spell this value differently in their output. Both spellings are still read.
+    // Since 7bc0d075, the output spells this value differently. Both spellings are still read.
     ("bb32724", "", &[r#".onExhausted: was "failed", is "fail""#]),
-    // The second release judges each task separately.
+    // Since 7bc0d075, each task is judged separately.
     ("bb32724", "/19-", &["exit code", ".outcome", ".verdict"]),
-    // The second release does not back off after the last attempt.
+    // Since 7bc0d075, no backoff follows the last attempt.
     ("bb32724", "/04-", &[".reportedAtMs"]),
     ("bb32724", "/18-", &[".reportedAtMs", ".endedAtMs"]),
-    // With several agents, the second release left these fields null. They have the first release's values again.
+    // With several agents, 7bc0d075 left these fields null. They have the values of bb32724 again.
     ("7bc0d075", "/17-", &[": was null"]),
     ("7bc0d075", "/19-", &[": was null"]),
     ("7bc0d075", "/21-", &[": was null"]),
