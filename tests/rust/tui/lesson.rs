@@ -8,6 +8,7 @@ mod double_press;
 mod drawn_point;
 mod final_pane;
 mod last_pages;
+mod late_skip;
 mod mid_play;
 mod navigation;
 mod own_talk;

@@ -119,3 +119,13 @@ fn quitting_a_quiz_alone_names_no_page() {
 
     assert_eq!(quiz.page_number_of_abandoned_talk(), None);
 }
+
+#[test]
+fn the_prompt_to_quit_does_not_claim_that_the_place_is_lost() {
+    let mut app = super::lesson();
+    app.continue_talk_at(NonZero::new(10).unwrap());
+
+    press_unchecked(&mut app, "q");
+
+    assert_eq!(app.status_message().map(|message| message.text()), Some("Press q again to quit."));
+}
