@@ -13,7 +13,7 @@ use crate::explain::wording;
 use crate::frame::input::ViewInput;
 use crate::frame::titles;
 use crate::runs::grid::Cell;
-use crate::theme::StyleRole;
+use crate::theme::{Appearance, StyleRole};
 use crate::widgets::lines::{LineBuilder, best_fit};
 
 /// The title of a run, such as `naive retry × lost-ack`. If the run has circumstances but no fault, it names only the
@@ -118,6 +118,34 @@ fn has_happened(circumstance: &Circumstance, run: &Trace) -> bool {
         }
         _ => true,
     }
+}
+
+/// `In each run, a second agent starts after 40 s.`, for runs whose scenario lists further agents.
+///
+/// Without it, a headline such as "Under lost-ack, only …" would seem to be about the runs of the summary. An agent
+/// that a circumstance adds is named with that circumstance.
+pub(crate) fn further_agents_line(runs: &[&Trace], appearance: Appearance, columns: usize) -> Option<Line<'static>> {
+    let simulated: Vec<&Trace> = runs.iter().copied().filter(|run| run.observed().is_none()).collect();
+    let others = &simulated.iter().map(|run| &run.spec().base_scenario().others).min_by_key(|others| others.len())?[..];
+    let each_run = if simulated.len() < runs.len() { "simulated run" } else { "run" };
+
+    let wordings = match others {
+        [] => return None,
+        [second] => {
+            let start = if second.starts_at.is_zero() {
+                "at the same time".to_owned()
+            } else {
+                format!("after {}", second.starts_at.human())
+            };
+            vec![
+                format!("In each {each_run}, a second agent starts {start}."),
+                format!("Each {each_run} has a second agent."),
+            ]
+        }
+        several => vec![format!("Each {each_run} has {} further agents.", several.len())],
+    };
+    let text = best_fit(appearance, &wordings, columns.saturating_sub(1));
+    Some(Line::styled(format!(" {text}"), appearance.style(StyleRole::WARNING)))
 }
 
 /// `The arguments change only in the retry of run 2.`, for runs that are shown side by side.

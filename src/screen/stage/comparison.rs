@@ -58,7 +58,12 @@ pub(crate) fn draw_text(
     let traces: Vec<&Trace> = runs.traces().collect();
     let mut text = TextBlock::default();
     text.add_optional_space();
-    text.add(SectionPriority::Required, headline_and_sentence(input.appearance, headline, &wordings, columns));
+    let headline = headline::lines(input.appearance, headline, columns);
+    // The headline and the sentence share two rows, so a long headline leaves no room for the sentence.
+    let sentence = if headline.len() < 2 { sentence_line(input.appearance, &wordings, columns) } else { Vec::new() };
+    text.add(SectionPriority::Required, headline);
+    text.add(SectionPriority::Required, circumstances::further_agents_line(&traces, input.appearance, columns));
+    text.add(SectionPriority::Required, sentence);
     text.add(SectionPriority::Required, circumstances::line_about(&traces, input, "In each run,", columns));
     text.add(SectionPriority::Required, remarks);
     text.add(SectionPriority::Low, [Line::default()]);
@@ -66,22 +71,12 @@ pub(crate) fn draw_text(
     write_paragraph(frame, area, &text.lines().cloned().collect::<Vec<_>>())
 }
 
-/// Two rows: a headline, and the first of the `wordings` that fits. A long headline takes both rows.
-fn headline_and_sentence(
-    appearance: Appearance,
-    headline: &str,
-    wordings: &[String],
-    columns: usize,
-) -> Vec<Line<'static>> {
-    let mut lines = headline::lines(appearance, headline, columns);
-    if lines.len() < 2 {
-        // The sentence is indented by one column.
-        let any_fits = wordings.iter().any(|wording| width(wording) < columns);
-        let sentence =
-            if any_fits { format!(" {}", best_fit(appearance, wordings, columns - 1)) } else { String::new() };
-        lines.extend(styled(appearance, StyleRole::Text, vec![sentence]));
-    }
-    lines
+/// The first of the `wordings` that fits, or else a blank row.
+fn sentence_line(appearance: Appearance, wordings: &[String], columns: usize) -> Vec<Line<'static>> {
+    // The sentence is indented by one column.
+    let any_fits = wordings.iter().any(|wording| width(wording) < columns);
+    let sentence = if any_fits { format!(" {}", best_fit(appearance, wordings, columns - 1)) } else { String::new() };
+    styled(appearance, StyleRole::Text, vec![sentence]).collect()
 }
 
 /// When the runs diverge and what happens in the selected one, from the longest wording to the shortest.

@@ -2,6 +2,7 @@
 
 use proptest::prelude::*;
 use retryscope::model::SimDuration;
+use retryscope_screen::app::App;
 use serde_json::json;
 
 use crate::support::generators::{any_spec, times};
@@ -45,6 +46,7 @@ fn the_16_runs_need_no_remark() {
         let mut app = opened();
         press(&mut app, key);
         assert!(!screen(&app).contains("Every timeout") && !screen(&app).contains("differ"), "{}", screen(&app));
+        assert!(!screen(&app).contains("second agent"), "{}", screen(&app));
     }
 }
 
@@ -67,6 +69,33 @@ proptest! {
             let remark = shown.lines().find(|row| row.contains("(not ") || row.contains(" differ")).unwrap_or_default();
             prop_assert_eq!(remark.contains("attempt"), own.max_attempts != naive.max_attempts, "{}", shown);
             prop_assert_eq!(remark.contains("backoff"), own.backoff != naive.backoff, "{}", shown);
+        }
+    }
+}
+
+/// The rows from the headline on.
+fn below_title(app: &App, size: (u16, u16)) -> Vec<String> {
+    text(&paint(app, size)).lines().skip(1).filter(|row| !row.trim().is_empty()).map(str::to_owned).collect()
+}
+
+#[test]
+fn further_agents_are_named_directly_below_the_headline() {
+    for (others, words) in [
+        (json!([{"startsAt": "40s"}]), "a second agent"),
+        (json!([{"strategy": "pinned-key"}]), "a second agent"),
+        (json!([{"startsAt": "40s"}, {"startsAt": "80s"}]), "2 further agents"),
+    ] {
+        let file = json!({"strategy": {"key": "none", "maxAttempts": 1}, "fault": "lost-ack", "others": others});
+        for keys in ["c End", "c Home", "c c End"] {
+            let mut app = open_file(&file.to_string());
+            press_unchecked(&mut app, keys);
+
+            for size in [(44, 16), (60, 18), (80, 24), (120, 40)] {
+                let rows = below_title(&app, size);
+                let headline_rows = 1 + rows.iter().position(|row| row.trim_end().ends_with('.')).unwrap();
+                let line = &rows[headline_rows];
+                assert!(line.to_lowercase().contains("each run") && line.contains(words), "{keys}: {rows:#?}");
+            }
         }
     }
 }
