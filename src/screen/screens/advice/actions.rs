@@ -38,7 +38,7 @@ pub(crate) fn act(state: &mut AdviceState, action: Action, window_size: Option<S
         Action::Open if state.typed_retention().is_some() => state.apply_typed(),
         Action::Open => advance(state, window_size),
         Action::Tab(_) => state.start_typing(),
-        Action::Move(Direction::Left | Direction::Up) if !shows_questions => state.go_back(),
+        Action::Move(Direction::Left | Direction::Up) if !shows_questions => go_back(state, window_size),
         Action::Move(Direction::Right | Direction::Down) if !shows_questions => advance(state, window_size),
         Action::Move(direction @ (Direction::Left | Direction::Right)) => state.cycle_answer(direction.way()),
         Action::Value { row, index } if shows_questions && row == state.cursor => state.choose_answer(index),
@@ -97,4 +97,13 @@ fn advance(state: &mut AdviceState, window_size: Option<Size>) {
     } else {
         state.advance();
     }
+}
+
+/// Goes back from the screenful that is shown. If the window has grown, the recipe may have fewer of them than before.
+pub(crate) fn go_back(state: &mut AdviceState, window_size: Option<Size>) {
+    if state.page() == Page::Recipe {
+        let last = window_size.map_or(0, |size| view::last_screenful_of_recipe(state, size));
+        state.limit_recipe_screenful(last);
+    }
+    state.go_back();
 }

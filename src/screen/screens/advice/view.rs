@@ -9,7 +9,7 @@ pub(super) use details::first_sentence_of_next_screenful;
 use ratatui::Frame;
 use ratatui::layout::{Rect, Size};
 use ratatui::text::Line;
-pub(super) use recipe::has_more_of_recipe;
+pub(super) use recipe::{has_more_of_recipe, last_screenful_of_recipe};
 use retryscope_core::advise::ticket::{Ticket, TicketLine};
 use retryscope_core::model::number::counted;
 

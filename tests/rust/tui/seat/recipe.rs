@@ -65,3 +65,17 @@ fn back_retraces_the_screenfuls_and_the_last_one_leads_to_the_questions() {
 
     assert!(phone.text().contains("Does the service accept"), "{}", phone.text());
 }
+
+#[test]
+fn one_press_goes_back_after_the_window_has_grown() {
+    for (size, key) in [((44, 24), "Esc"), ((44, 24), "←"), ((100, 40), "Esc"), ((100, 40), "←")] {
+        let mut phone = on_recipe(SHORT_PHONES[0]);
+        assert!(screenfuls(&mut phone).len() > 2);
+        phone.size = size;
+        let last = phone.text();
+
+        phone.keys(key);
+
+        assert_ne!(phone.text(), last, "{key} at {size:?}");
+    }
+}

@@ -91,6 +91,10 @@ impl AdviceState {
         self.recipe_screenful += 1;
     }
 
+    pub(crate) fn limit_recipe_screenful(&mut self, last: usize) {
+        self.recipe_screenful = self.recipe_screenful.min(last);
+    }
+
     /// Returns to the previous screenful of the page, or else to the previous page. The page before the preview of
     /// a fix is the user's own advice.
     pub(crate) fn go_back(&mut self) {

@@ -50,10 +50,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, input: &ViewInput<'_>, sta
 
 /// Whether the recipe is open, and goes on beyond the visible screenful.
 pub(in crate::screens::advice) fn has_more_of_recipe(state: &AdviceState, window: Size) -> bool {
+    state.page() == Page::Recipe && state.recipe_screenful() < last_screenful_of_recipe(state, window)
+}
+
+pub(in crate::screens::advice) fn last_screenful_of_recipe(state: &AdviceState, window: Size) -> usize {
     // The rows are only counted here, so any appearance will do.
-    state.page() == Page::Recipe
-        && screenfuls(page_area(window), Appearance::default(), state)
-            .is_some_and(|screenfuls| state.recipe_screenful() + 1 < screenfuls.len())
+    screenfuls(page_area(window), Appearance::default(), state).map_or(0, |screenfuls| screenfuls.len() - 1)
 }
 
 /// If resending is not yet safe with the user's service, the headline says so: "Send once for now. …".
