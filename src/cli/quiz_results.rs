@@ -3,13 +3,14 @@
 //! It counts the answers to each question. A quiz runs as a lesson of questions, so its state is a `LessonState`. A
 //! workshop has two quizzes, which it saves as `quiz-before.json` and `quiz-after.json`.
 
+use std::fmt::Write as _;
 use std::fs::{self, DirEntry, Metadata};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use retryscope_core::model::{Text, json};
-use retryscope_core::report::json::pretty;
+use retryscope_core::report::json::{line, pretty};
 use retryscope_io::files;
 use retryscope_platform::files::{create_private_dirs, state_dir};
 use retryscope_screen::app::App;
@@ -148,6 +149,23 @@ pub(super) fn save(app: &App, written: &mut ResultsFiles) -> Result<String, Stri
     let reason = reason.map_or_default(|reason| format!(", because {reason}"));
     let remark = if results.unfinished { " The quiz is unfinished." } else { "" };
     Ok(format!("Saved to {}{reason}.{remark}", input::shown(&path)))
+}
+
+/// The results that [`save`] could not write, for the terminal. Each is the text of its file, with a line per question.
+pub(super) fn unsaved_text(app: &App) -> String {
+    let quizzes = match app.quiz_results_path() {
+        Some(_) => vec![app.lesson_state()],
+        None => app.unsaved_quizzes().into_iter().map(|(_, quiz)| quiz).collect(),
+    };
+
+    let mut text = String::new();
+    for QuizResults { title, unfinished, items } in quizzes.into_iter().map(QuizResults::of) {
+        let items: Vec<String> = items.iter().map(|item| format!("  {}", line(item).trim_end())).collect();
+        text += "These results are not saved. To keep them, copy this text into a file:\n";
+        _ = writeln!(text, r#"{{"title":{},"unfinished":{unfinished},"items":["#, line(&title).trim_end());
+        _ = writeln!(text, "{}\n]}}", items.join(",\n"));
+    }
+    text
 }
 
 /// Writes each quiz that has unsaved answers to a new file. The message is empty if there is none.

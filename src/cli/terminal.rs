@@ -11,7 +11,7 @@ use retryscope_screen::terminal::runtime::Runtime;
 use retryscope_screen::terminal::{self, Program, ThemeChoice};
 use retryscope_screen::theme::{Appearance, Theme};
 
-use super::output::{Failure, print, warn};
+use super::output::{EXIT_OK, Failure, print, warn};
 use super::progress::{ONE_THREAD_PER_CORE, start_thread_pool};
 use super::quiz_results::ResultsFiles;
 use super::values::LookOptions;
@@ -55,11 +55,20 @@ pub(super) fn run_tui(mut program: impl Program, options: &LookOptions) -> Resul
 /// Like [`run_tui`], with the walkthrough's extras, such as large headlines and the report of a saved quiz.
 pub(super) fn run_walkthrough(runtime: &mut Runtime, options: &LookOptions) -> Result<u8, Failure> {
     let status = prepare_and_run(options, |choice| runtime.run_walkthrough(choice));
-    // Quitting saves an open quiz, so no screen may have named its file.
-    match runtime.app_mut().result_of_save_at_exit() {
-        // The terminal may be gone, which must not change the exit status.
+
+    // Quitting saves an open quiz, so no screen may have named its file. The terminal may be gone by now, which must
+    // not change the exit status.
+    let app = runtime.app_mut();
+    match app.result_of_save_at_exit() {
         Some(Ok(saved)) => _ = print(&format!("{saved}\n")),
-        Some(Err(problem)) => warn(problem),
+        Some(Err(problem)) => {
+            _ = print(&quiz_results::unsaved_text(app));
+            if matches!(status, Ok(EXIT_OK)) {
+                return Err(Failure::Input(problem.clone()));
+            }
+            // A signal keeps its own status.
+            warn(problem);
+        }
         None => {}
     }
     status

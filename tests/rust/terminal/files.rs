@@ -119,3 +119,37 @@ fn a_quiz_saves_its_answers_however_it_ends() {
         assert_eq!(saved["items"][0]["answered"], 1, "{signal:?}");
     });
 }
+
+#[test]
+fn a_quiz_that_cannot_be_saved_anywhere_prints_its_results_and_fails() {
+    each_at_once([("qq", 2), ("\x03", 130), ("", 143)], |(keys, status)| {
+        let folder = tempfile::tempdir().expect("a folder");
+        let (results, state) = (folder.path().join("results"), folder.path().join("state"));
+        fs::create_dir(&results).unwrap();
+        // No folder can be created below a file.
+        fs::write(&state, "").unwrap();
+        let mut session = Session::new()
+            .prelude(&format!("export XDG_STATE_HOME='{}';", state.display()))
+            .arg("quiz")
+            .arg("--out")
+            .arg(&results.join("before.json").to_string_lossy())
+            .start();
+        let unanswered = session.screen();
+        session.send(b"1");
+        session.wait_for_change(&unanswered);
+        fs::remove_dir_all(&results).unwrap();
+
+        if keys.is_empty() {
+            session.signal(Signal::TERM);
+        } else {
+            session.send(keys.as_bytes());
+        }
+
+        session.assert_exit(status);
+        let shown = session.screen().replace('\n', "");
+        let json = &shown[shown.find('{').expect(&shown)..=shown.rfind('}').unwrap()];
+        let printed: serde_json::Value = serde_json::from_str(json).expect(&shown);
+        assert_eq!(printed["items"][0]["answered"], 1, "{shown}");
+        assert!(shown.contains("before.json"), "{shown}");
+    });
+}
