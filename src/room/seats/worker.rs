@@ -22,6 +22,7 @@ use super::registry::{Registry, TurnTicket};
 use super::searches::{SearchAccount, Searches};
 use super::spawn_isolated;
 use crate::export::live::PictureEncoder;
+use crate::room::gate::random_u64;
 use crate::room::server::Rejection;
 
 /// How often closed seats are dropped, and overdue searches are stopped.
@@ -135,12 +136,15 @@ impl WorkerState {
         let search_account = Arc::default();
         let theme = if turn.is_light { Theme::Light } else { Theme::Dark };
         let standing = self.registry.lock().standing_of(ticket);
+        // JavaScript's numbers are exact up to 2^53.
+        let frame_number = random_u64() >> 12;
         SeatSession {
             seat: Seat::resumed(&self.template, &standing, theme, self.searches.spawner(&search_account)),
             ticket: ticket.clone(),
             search_account,
             applied_turns: 0,
-            frame_number: 0,
+            first_frame_number: frame_number + 1,
+            frame_number,
             size: turn.size,
             encoder: PictureEncoder::default(),
             clock_advanced_at: Instant::now(),
@@ -168,7 +172,9 @@ struct SeatSession {
     search_account: Arc<Mutex<SearchAccount>>,
     /// The number of turns whose inputs were applied.
     applied_turns: u64,
-    /// The number of the latest frame, or 0 before the first.
+    /// This is random, so that no frame of a browser's earlier seat passes for one of this seat.
+    first_frame_number: u64,
+    /// The number of the latest frame. Before the first, it is one less than that frame's.
     frame_number: u64,
     /// The columns and rows of the latest frame.
     size: (u16, u16),
@@ -180,14 +186,14 @@ struct SeatSession {
 
 impl SeatSession {
     fn play(&mut self, turn: &Turn) -> Reply {
-        let has_drawn = self.frame_number > 0;
-        let browser_has_latest_frame = has_drawn && turn.frame == Some(self.frame_number);
+        let own_frames = self.first_frame_number..=self.frame_number;
+        let browser_shows_this_seat = turn.frame.is_some_and(|frame| own_frames.contains(&frame));
+        let browser_has_latest_frame = browser_shows_this_seat && turn.frame == Some(self.frame_number);
 
         // A turn with an old count is a resend, whose inputs must not apply twice.
         let has_current_count = turn.count == Some(self.applied_turns);
-        // If the host restarts retryscope, a browser may still send inputs for its old screen. So inputs that arrive
-        // before the first frame are ignored.
-        let inputs = if has_current_count && has_drawn { &turn.inputs[..] } else { &[] };
+        // If the host restarts retryscope or starts afresh, a browser may still send inputs for its old screen.
+        let inputs = if has_current_count && browser_shows_this_seat { &turn.inputs[..] } else { &[] };
 
         // Skip drawing if the browser is up to date, and the screen is not changing by itself, as in an animation.
         let is_only_polling = inputs.is_empty() && turn.size == self.size;

@@ -90,6 +90,22 @@ fn a_lost_response_a_late_copy_and_a_reload_neither_lose_nor_repeat_a_move() {
 }
 
 #[test]
+fn a_new_seat_sends_a_whole_frame_and_takes_no_input_that_was_meant_for_the_old_one() {
+    let (old_room, new_room) = (seats(), seats());
+    for keys in ["", "Enter"] {
+        let old_seat = Browser::seated(old_room.address()).reply;
+        let mut browser = Browser { phone: Phone::joined(new_room.address()), reply: old_seat };
+
+        // The response to the first turn is lost, so the page sends that turn again.
+        assert_eq!(browser.post(&browser.turn(keys)).status, 200);
+        browser.keys(keys);
+
+        assert!(!browser.reply["screen"].is_null() && !browser.reuses_shapes(), "{keys}");
+        assert_eq!(browser.reply["count"], 0, "{keys}");
+    }
+}
+
+#[test]
 fn seats_are_separate_and_the_host_sees_only_their_standing() {
     let room = seats();
     let mut winner = Browser::seated(room.address());
