@@ -3,7 +3,7 @@
 /**
  * @typedef {{number: number, of: number}} Position
  * @typedef {{premise: string[], ask: string, options: string[], right: number, mine: ?number, why: string,
- *   uncounted: ?number, quiz: ?Position}} Result `uncounted` is a second vote in a quiz, which does not count.
+ *   uncounted: ?number, quiz: ?Position, rounds: number[]}} Result `uncounted` is a second vote in a quiz, which does not count.
  * @typedef {{title: ?string, text: string[], link: ?string, code: string[], marked: number[]}} Slide
  * @typedef {{right: number, answered: number, of: number}} Score
  * @typedef {{question: ?number, wording?: string, premise?: string[], ask?: string, options?: string[], second?: boolean,
@@ -12,8 +12,10 @@
  */
 
 let rendered = "";
-/** Whether the latest vote came too late for the answer on screen. It lasts while that answer is drawn again. */
-let wasVoteLate = false;
+/** @type {?number} The round for which a vote came too late. It lasts while answers are shown. */
+let missedRound = null;
+/** The number of the current polling loop. */
+let currentLoop = 0;
 /** @type {string | undefined} The epoch of the page on screen. It changes with the workshop, and when the host clears votes. */
 let epoch;
 
@@ -24,7 +26,7 @@ function render(state) {
   if (uncountedTap && uncountedTap.sequence < (state.sequence ?? 0)) dropOvertakenTap();
   // A vote from another epoch was not late: it could never have counted in this one.
   if (state.epoch !== epoch) isVoteLost = false;
-  if (state.epoch !== epoch || !state.result) wasVoteLate = false;
+  if (state.epoch !== epoch || !state.result) missedRound = null;
   epoch = state.epoch;
   // The buttons of a question stay, even if its picture changes under a finger.
   const content = JSON.stringify(state.question === null ? state : [state.question, state.wording, state.premise, state.ask, state.options, state.quiz]);
@@ -48,6 +50,9 @@ function render(state) {
   // The vote has arrived, although its response has not.
   if (pendingVote && pendingVote.option === state.mine) isVoteLost = false;
   if (state.question !== null && state.mine !== markedVote) markVote(state.mine ?? null);
+  // A new question, an answer and a later vote have all explained themselves above.
+  if (refusal && isVoteLost && state.question !== null) showRefusal(refusal);
+  refusal = null;
 }
 
 /** @param {State} state A question of a quiz has a number, and a layout that emphasises its situation. */
@@ -158,7 +163,7 @@ function renderSlide({ title, text, link, code, marked }) {
 
 /** @param {Result} result */
 function renderResult(result) {
-  const { ask, options, right, mine, uncounted, why } = result;
+  const { ask, options, right, mine, uncounted, why, rounds } = result;
   /** @type {(option: number) => string} */
   const noteOn = (option) => {
     if (option === mine) return uncounted === null ? " (your answer)" : " (your first vote)";
@@ -174,15 +179,17 @@ function renderResult(result) {
     if (n === (mine ?? right)) row.append(Object.assign(document.createElement("span"), { textContent: why }));
     return row;
   }));
-  // The vote may have arrived, although its response has not.
-  wasVoteLate ||= isVoteLost && uncountedTap?.option !== (uncounted ?? mine);
+  // The vote may have arrived, although its response has not. It may also have been meant for an earlier question.
+  const isLostHere = isVoteLost && votedRound !== null && rounds.includes(votedRound);
+  if (isLostHere && uncountedTap?.option !== (uncounted ?? mine)) missedRound = votedRound;
   setStatus(verdictOn(result));
   setUncountedTap(null);
   isVoteLost = false;
 }
 
 /** @type {(result: Result) => string} */
-function verdictOn({ options, right, mine, uncounted }) {
+function verdictOn({ options, right, mine, uncounted, rounds }) {
+  const wasVoteLate = missedRound !== null && rounds.includes(missedRound);
   if (mine === null && uncounted !== null) return "Only the first vote counted, and you voted only in the second round.";
   if (mine === null) return wasVoteLate ? "Your vote did not arrive in time." : "You did not vote.";
   const verdict = mine === right ? "Correct!" : "Not quite.";
@@ -197,13 +204,17 @@ function rejoin() {
   else setStatus("Voting needs cookies, which this browser blocks. You can raise your hand instead.");
 }
 
-/** @type {(failures: number) => Promise<boolean>} Returns whether the room still knows this device. */
-async function refresh(failures) {
+/**
+ * Returns whether the room still knows this device. A response that a newer loop has overtaken is not shown.
+ * @type {(failures: number, isCurrent: () => boolean) => Promise<boolean>}
+ */
+async function refresh(failures, isCurrent) {
   const votes = answeredVotes;
   const response = await request("/question", failures);
   if (!response.ok) return response.status !== 403;
   /** @type {State} */
   const state = await response.json();
+  if (!isCurrent()) return true;
   // The second quiz ends the game, so that the last questions from the audience reach every phone.
   if (state.scores && !state.page && state.room?.activity === "review") setPlayer(false);
   if (state.room) await followHost(TALK_PAGE, state.room);
@@ -212,21 +223,27 @@ async function refresh(failures) {
   const isAsking = state.question !== null;
   if (isAsking && state.page !== still?.id) showStill(null);
   if (isAsking && votes === answeredVotes) render(state);
-  showStill(await fetchStill(state.page, failures));
+  const fetched = await fetchStill(state.page, failures);
+  if (!isCurrent()) return true;
+  showStill(fetched);
   if (!isAsking) render(state);
   return true;
 }
 
+/** Polls at once, and then regularly. This replaces any earlier loop. */
 async function poll() {
-  for (let failures = 0; ; await untilNextPoll()) {
+  currentLoop += 1;
+  const loop = currentLoop;
+  const isCurrent = () => loop === currentLoop;
+  for (let failures = 0; isCurrent(); await untilNextPoll()) {
     try {
-      if (!(await refresh(failures))) return rejoin();
+      if (!(await refresh(failures, isCurrent))) return rejoin();
       failures = 0;
     } catch {
       failures += 1;
     }
     // One lost response is not worth a message.
-    byId("offline").hidden = failures < 2;
+    if (isCurrent()) byId("offline").hidden = failures < 2;
   }
 }
 

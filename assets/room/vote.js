@@ -11,6 +11,10 @@
 let pendingVote = null;
 /** Whether the latest vote missed its question. */
 let isVoteLost = false;
+/** @type {?number} The round for which the latest vote was meant. */
+let votedRound = null;
+/** @type {?string} Why the room has refused the latest vote, until a poll shows whether that reason still matters. */
+let refusal = null;
 /** @type {?Tap} The latest tap, until it is counted, or another question or an answer appears. It outlasts a reload. */
 let uncountedTap = storedTap();
 /** The highest sequence number of this device, from its taps or from the room. */
@@ -22,6 +26,9 @@ let markedVote;
 
 /** @type {(text: string) => void} */
 const setStatus = (text) => { byId("status").textContent = text; };
+
+/** @type {(reason: string) => void} */
+const showRefusal = (reason) => setStatus(`Your vote was not counted: ${reason}.`);
 
 /** @returns {?Tap} */
 function storedTap() {
@@ -76,6 +83,8 @@ function dropOvertakenTap() {
 async function sendVote(vote) {
   setPending(vote);
   isVoteLost = true;
+  votedRound = vote.question;
+  refusal = null;
   setTimeout(() => { if (pendingVote === vote) byId("slow").hidden = false; }, SLOW_MS);
 
   for (let failures = 0; pendingVote === vote; failures += 1) {
@@ -90,7 +99,12 @@ async function sendVote(vote) {
     setPending(null);
     answeredVotes += 1;
     isVoteLost = !response.ok;
-    if (!response.ok) return setStatus(`Your vote was not counted: ${reply.said}.`);
+    // The question on screen is out of date, and a poll that began while the phone was offline may hang for long.
+    if (response.status === 409) {
+      refusal = reply.said;
+      return poll();
+    }
+    if (!response.ok) return showRefusal(reply.said);
     setUncountedTap(null);
     markVote(vote.option);
   }

@@ -163,7 +163,7 @@ fn between_questions_json(room: &RoomState, device: DeviceId) -> Value {
 /// The answer that the projector has revealed, with an explanation of the option that `device` chose.
 ///
 /// `mine` is the vote that counts: in a lesson the latest, and in a quiz the first, as in its score. A quiz's second
-/// vote is `uncounted`.
+/// vote is `uncounted`. By the question's `rounds`, a phone tells whether its lost vote was for this question.
 fn answer_json(room: &RoomState, reveal: &Reveal, device: DeviceId) -> Value {
     let quiz = room.quiz_numbering.position(reveal.rounds[0]);
     let [first_vote, second_vote] = reveal.rounds.map(|round| room.ballot.vote_of(round, device));
@@ -182,6 +182,7 @@ fn answer_json(room: &RoomState, reveal: &Reveal, device: DeviceId) -> Value {
         "uncounted": uncounted,
         "why": explained_option.map(|option| &option.why),
         "quiz": quiz,
+        "rounds": reveal.rounds,
     })
 }
 

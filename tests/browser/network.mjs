@@ -1,7 +1,7 @@
 // A phone on a slow network: its votes arrive late, out of order or not at all.
 import { SMALL_PHONE, check, phone, same } from './browser.mjs';
-import { NEXT_PAGE, RIGHT, pauseBeforeKey, present, turnToQuestion, vote } from './presenter.mjs';
-import { oneQuestion } from './talk.mjs';
+import { HOME, NEXT_PAGE, RIGHT, pauseBeforeKey, present, turnToQuestion, vote, voter } from './presenter.mjs';
+import { oneQuestion, questions } from './talk.mjs';
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -96,7 +96,73 @@ async function warningInQuiz() {
   }
 }
 
+/** @type {(page: Page) => Promise<() => void>} Holds back the phone's polls. The result lets new ones through, but not the held ones. */
+async function hangPolls(page) {
+  let isHanging = true;
+  await page.route('**/question', (route) => { if (!isHanging) route.fallback(); });
+  // Without a timeout, the held poll never ends, so only a poll that the page starts at once can show anything new.
+  await page.evaluate(() => { AbortSignal.timeout = undefined; });
+  await page.waitForRequest('**/question');
+  return () => { isHanging = false; };
+}
+
+async function tapFromBeforeClearedVotes() {
+  const host = await present(`--lesson "${oneQuestion('How many?')}"`);
+  const page = await phone(host.address, { ...SMALL_PHONE, losesHost: true, missesVote: true });
+  try {
+    const { epoch } = await turnToQuestion(host);
+    const oldOption = await page.waitForSelector('#options button');
+    const allowNewPolls = await hangPolls(page);
+    await page.route('**/vote', (route) => route.abort());
+    await page.locator('#options button').first().tap();
+    const { ask } = await voter(host.address);
+    while ((await ask()).epoch === epoch) {
+      host.press(HOME);
+      await pauseBeforeKey();
+    }
+    await turnToQuestion(host);
+
+    allowNewPolls();
+    await page.unroute('**/vote');
+
+    await page.waitForFunction((option) => !option.isConnected, oldOption);
+    check('after a refused tap, the phone shows the open question', (await page.textContent('#status')).startsWith('Choose one.'), await page.textContent('#status'));
+    same('the old tap does not count', await countedVote(page), null);
+    await vote(page, 1);
+    same('a new tap counts at once', await countedVote(page), 1);
+  } finally {
+    await page.context().close();
+    await host.end();
+  }
+}
+
+async function tapForEarlierQuestion() {
+  const host = await present(`--lesson "${questions(['How many?', 'And now?'])}"`);
+  const page = await phone(host.address, { ...SMALL_PHONE, losesHost: true, missesVote: true });
+  try {
+    await turnToQuestion(host);
+    await page.waitForSelector('#options button');
+    await page.context().setOffline(true);
+    await page.locator('#options button').first().tap();
+    const { ask } = await voter(host.address);
+    while ((await ask()).result?.ask !== 'And now?') {
+      host.press(NEXT_PAGE);
+      await pauseBeforeKey();
+    }
+
+    await page.context().setOffline(false);
+
+    await page.waitForSelector('#options .right');
+    same("a lost vote is not called late on another question's answer", await page.textContent('#status'), 'You did not vote.');
+  } finally {
+    await page.context().close();
+    await host.end();
+  }
+}
+
 export async function slowNetwork() {
+  await tapFromBeforeClearedVotes();
+  await tapForEarlierQuestion();
   await overtakenAndLateVotes();
   await warningInQuiz();
   const lesson = `--lesson "${oneQuestion('How many?')}"`;

@@ -26,10 +26,13 @@ export function twoSummaries() {
 }
 
 /** @type {(ask: string, slides?: number) => string} Returns the path of a lesson with one question, after that many slides. */
-export function oneQuestion(ask, slides = 1) {
+export const oneQuestion = (ask, slides = 1) => questions([ask], slides);
+
+/** @type {(asks: string[], slides?: number) => string} Like `oneQuestion`, with several questions. */
+export function questions(asks, slides = 1) {
   const options = [{ text: 'One', why: 'No.' }, { text: 'Two', right: true, why: 'Yes.' }];
-  const beat = { run: { strategy: 'naive-retry', fault: 'lost-ack' }, at: 'start', question: { ask, options, reveal: { say: 'Two.' } } };
-  return lessonFile('one-question.json', [...Array(slides).fill({ screen: 'text', title: 'Hello' }), beat]);
+  const beats = asks.map((ask) => ({ run: { strategy: 'naive-retry', fault: 'lost-ack' }, at: 'start', question: { ask, options, reveal: { say: 'Two.' } } }));
+  return lessonFile('questions.json', [...Array(slides).fill({ screen: 'text', title: 'Hello' }), ...beats]);
 }
 
 /** @type {(noun: string) => string} Returns the path of a lesson whose only page is a summary about this noun. */
