@@ -457,6 +457,25 @@ function isBrowserShortcut({ key, ctrlKey, altKey, metaKey }) {
   return metaKey || ((ctrlKey || altKey) && !isTypedWithAltGr);
 }
 
+/**
+ * The arrows move the focus through a question's options, and through the open list of the advanced chapters.
+ * @type {(press: KeyboardEvent) => boolean} Returns whether the key has done so.
+ */
+function moveFocusInList({ key, target }) {
+  const by = { ArrowDown: 1, ArrowUp: -1 }[key];
+  const list = target instanceof Element && target.closest(".shown .options, #appendix [open] ol");
+  if (!by || !list) return false;
+  const entries = all(list, "button, a");
+  entries.at((entries.findIndex((entry) => entry === target) + by) % entries.length)?.focus();
+  return true;
+}
+
+/** @type {(press: MouseEvent) => void} An option with the focus would keep the arrows of a clicker from turning the page. */
+function keepFocusOffOptions(press) {
+  press.preventDefault();
+  if (document.activeElement instanceof HTMLElement) document.activeElement.blur();
+}
+
 /** @type {(press: KeyboardEvent) => void} */
 function onKey(press) {
   const { key, target } = press;
@@ -470,6 +489,7 @@ function onKey(press) {
     return;
   }
   if (SCROLL_KEYS.includes(key) && target instanceof Element && target.closest("#transcript[open]")) return;
+  if (moveFocusInList(press)) return press.preventDefault();
   // Some clickers send these keys, but a page that is taller than its window needs them for scrolling.
   if (["ArrowUp", "ArrowDown"].includes(key) && (root.scrollHeight > innerHeight || target === slider)) return;
   const name = (target === slider && { ArrowLeft: "<", ArrowRight: ">" }[key]) || key;
@@ -526,6 +546,7 @@ function listen() {
   for (const section of sections) {
     all(section, ".options button").forEach((button, option) => button.addEventListener("click", () => pick(option)));
   }
+  for (const options of all(document, ".question .options")) options.addEventListener("mousedown", keepFocusOffOptions);
   // A link to the open page changes no address, so nothing else would close the list.
   for (const link of all(document, "#appendix a")) link.addEventListener("click", closeContents);
   document.addEventListener("click", dismissContents, { capture: true });

@@ -24,16 +24,26 @@ function storedReply(question) {
   }
 }
 
+/** @type {(reply: Reply) => string} Why the question takes no other choice. It is empty while the question is open. */
+function reasonForClosing({ isClosed, isSkipped }) {
+  if (isSkipped) return "You have seen the answer. Reload the page to reopen this question.";
+  return isClosed ? "You have seen the answer, so your choice is final." : "";
+}
+
 /**
- * Marks the reader's choice in a question, and in its answer. The other options are disabled once the choice is final, and
- * while the answer plays.
+ * Marks the reader's choice in a question, and in its answer. The other options are disabled while the answer plays, and
+ * once it has been seen.
  * @type {(question: HTMLElement, reply: Reply, isAnswerPlaying?: boolean) => void}
  */
-function markReply(question, { picked, isClosed = false }, isAnswerPlaying = false) {
+function markReply(question, reply, isAnswerPlaying = false) {
+  const { picked, isClosed } = reply;
+  const reason = reasonForClosing(reply);
   all(question, ".options button").forEach((button, index) => {
     if (picked !== undefined) button.setAttribute("aria-pressed", String(index === picked));
-    button.setAttribute("aria-disabled", String((isClosed || isAnswerPlaying) && index !== picked));
+    button.setAttribute("aria-disabled", String((Boolean(reason) || isAnswerPlaying) && index !== picked));
   });
+  question.classList.toggle("is-closed", Boolean(reason));
+  setText(all(question, ".closed")[0], reason);
   if (isClosed && picked !== undefined) question.nextElementSibling?.querySelectorAll(".options li")[picked].classList.add("picked");
 }
 
@@ -54,9 +64,9 @@ class Answers {
    * @type {(question: HTMLElement, option: number) => boolean}
    */
   pick(question, option) {
-    const { picked, isClosed } = this.#replyTo(question);
+    const { picked, isClosed, isSkipped } = this.#replyTo(question);
     if (picked === option) return true;
-    if (!isClosed && option < all(question, ".options button").length) this.#update(question, { picked: option });
+    if (!isClosed && !isSkipped && option < all(question, ".options button").length) this.#update(question, { picked: option });
     return false;
   }
 
@@ -66,7 +76,7 @@ class Answers {
   }
 
   /**
-   * Closes the question before an answer. A reader who skipped the question may come back to it, but it no longer counts.
+   * Closes the question before an answer.
    * @type {(answer: HTMLElement) => void}
    */
   reveal(answer) {
@@ -90,21 +100,21 @@ class Answers {
   }
 
   /**
-   * The score for some questions, if most of them were answered in time. Otherwise it is the reason for having no score.
+   * The score for some questions, if most of them were answered. Otherwise it is the reason for having no score.
    * @type {(questions: HTMLElement[]) => string}
    */
   score(questions) {
     /** @type {(some: HTMLElement[]) => boolean} */
     const areMost = (some) => 2 * some.length > questions.length;
     const chosen = questions.filter((question) => this.hasChoice([question]));
-    const inTime = chosen.filter((question) => !this.#replyTo(question).isSkipped);
-    const answered = inTime.filter((question) => this.#replyTo(question).isClosed);
+    const answered = chosen.filter((question) => this.#replyTo(question).isClosed);
     if (areMost(answered)) {
       const right = answered.filter((question) => question.nextElementSibling?.querySelector(".right.picked"));
       return `You predicted ${right.length} of ${answered.length} correctly.`;
     }
-    if (areMost(inTime)) return "No score: a choice counts once you open its answer.";
-    if (inTime.length < chosen.length) return "No score: an answer does not count once it has been seen.";
+    if (areMost(chosen)) return "No score: a choice counts once you open its answer.";
+    const needsReload = !areMost(questions.filter((question) => !this.#replyTo(question).isSkipped));
+    if (needsReload) return "No score: reload the page to reopen the questions you skipped.";
     return "No score: it needs answers to more than half of the questions.";
   }
 

@@ -1,4 +1,4 @@
-// Every kind of exported page works by keyboard alone. Nothing here clicks, taps or sets the focus.
+// Every kind of exported page works by keyboard alone. Nothing here sets the focus, and only the test of a clicker clicks or taps.
 import { DESKTOP, SMALL_PHONE, check, isPlaying, open, same, shownId } from './browser.mjs';
 
 /** @typedef {import('playwright-core').Page} Page */
@@ -103,4 +103,36 @@ export async function lessonByKeyboard(address, sizes) {
     await page.getByText('After a timeout, report "unknown", not "failed".').waitFor();
     await page.close();
   }
+}
+
+/** @type {(address: string) => Promise<void>} `↓` and `↑` move within a list that has the focus, and otherwise turn the page. */
+export async function arrowsInLists(address) {
+  const page = await open(address, { ...DESKTOP, reducedMotion: true });
+  const turnToQuestion = async () => { do await page.keyboard.press('PageDown'); while (!(await page.isVisible('.shown.question'))); };
+  /** @type {(name: string, entry: string) => Promise<void>} */
+  const checkArrows = async (name, entry) => {
+    const id = await shownId(page);
+    await operate(page, `${entry}:first-child > *`, 'ArrowDown');
+    check(`↓ moves to the next ${name}`, await hasFocus(page, `${entry}:nth-child(2) > *`));
+    await page.keyboard.press('ArrowUp');
+    await page.keyboard.press('ArrowUp');
+    check(`↑ moves from the first ${name} to the last`, await hasFocus(page, `${entry}:last-child > *`));
+    same(`the arrows on an ${name} turn no page`, await shownId(page), id);
+  };
+
+  await turnToQuestion();
+  await checkArrows('option', '.shown .options li');
+  for (const way of ['click', 'tap']) {
+    await page[way]('.shown .options li:nth-child(2) button');
+    await page.keyboard.press('ArrowDown');
+    check(`after a ${way} on an option, ↓ opens the answer`, await page.isVisible('.shown.answer .picked'));
+    await turnToQuestion();
+  }
+
+  await page.keyboard.press('End');
+  await operate(page, '.shown .ending a', 'Enter');
+  await page.waitForSelector('#advanced-1.shown');
+  await operate(page, '#appendix summary', 'Enter');
+  await checkArrows('entry of Contents', '#appendix li');
+  await page.close();
 }

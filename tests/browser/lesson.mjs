@@ -2,7 +2,7 @@
 import { appendix } from './appendix.mjs';
 import { BYTES_MAX, DESKTOP, PHONE, SIZES, SMALL_PHONE, audit, check, isPlaying, make, open, openWithFakeClock, same, shownId, stageText, swipe, textWithoutScript, walk } from './browser.mjs';
 import { clicker } from './clicker.mjs';
-import { lessonByKeyboard } from './keyboard.mjs';
+import { arrowsInLists, lessonByKeyboard } from './keyboard.mjs';
 import { stepping } from './stepping.mjs';
 import { summaryRuns } from './summary.mjs';
 import { CODE, LINK, NOT_A_WEB_LINK, TITLE, oneQuestion, ownLesson } from './talk.mjs';
@@ -30,6 +30,8 @@ export async function lessonPage() {
   await playback(address, pages);
   await clicker(address);
   await stepping(address);
+  await arrowsInLists(address);
+  await statusRowOnSmallLaptop(address);
   for (const size of SIZES) await ignoredWords(address, pages, size);
   await navigation(address, pages);
   await appendix(address);
@@ -43,6 +45,7 @@ export async function lessonPage() {
 }
 
 const TOO_FEW = 'No score: it needs answers to more than half of the questions.';
+const NEEDS_RELOAD = 'No score: reload the page to reopen the questions you skipped.';
 
 const forward = (page) => page.keyboard.press('ArrowRight');
 
@@ -152,6 +155,7 @@ async function reloads(address, pages) {
   const [skipped, wrong, ...right] = questionIds(pages);
   const page = await open(`${address}#${skipped}`, { reducedMotion: true });
   await forward(page);
+  await jumpTo(page, skipped);
   await reload(page);
   for (const id of [skipped, wrong, ...right]) {
     await choose(page, id, id === wrong ? 'wrong' : 'right');
@@ -168,11 +172,23 @@ async function reloads(address, pages) {
   same('another tab has no answers', await score(otherTab), '');
   await jumpTo(otherTab, skipped);
   await forward(otherTab);
-  for (const id of [skipped, wrong, ...right]) {
+  await jumpTo(otherTab, skipped);
+  same('a skipped question says why it is closed', await otherTab.innerText('.shown .closed'), 'You have seen the answer. Reload the page to reopen this question.');
+  await audit('a skipped question', otherTab);
+  await otherTab.keyboard.press('1');
+  await otherTab.locator('.shown .options button').nth(1).click({ force: true });
+  same('it takes no choice', await otherTab.locator('.shown [aria-pressed=true]').count(), 0);
+  for (const id of [wrong, ...right]) {
     await choose(otherTab, id, 'right');
     await forward(otherTab);
   }
-  same('without a reload, a skipped question does not count', await score(otherTab), 'You predicted 3 of 3 correctly.');
+  same('a skipped question does not count', await score(otherTab), 'You predicted 3 of 3 correctly.');
+  await reload(otherTab);
+  await jumpTo(otherTab, skipped);
+  check('a reload reopens it, without a choice', !(await otherTab.isVisible('.shown .closed, .shown [aria-pressed=true], .shown [aria-disabled=true]')));
+  same('a reload does not change the score', await score(otherTab), 'You predicted 3 of 3 correctly.');
+  await jumpTo(otherTab, wrong);
+  same('an answered question says that it is final', await otherTab.innerText('.shown .closed'), 'You have seen the answer, so your choice is final.');
   for (const tab of [page, otherTab]) await tab.close();
 }
 
@@ -197,8 +213,9 @@ async function skimThenAnswer(address, pages) {
   const page = await open(address, { reducedMotion: true });
   await skim(page, pages);
   same('a reader who only skims gets no remark', await score(page), '');
+  await reload(page);
   await answerRightly(page, pages);
-  same('late answers get the reason for having no score', await score(page), 'No score: an answer does not count once it has been seen.');
+  same('after a reload, that reader can still get a score', await score(page), 'You predicted 4 of 4 correctly.');
   await page.close();
 }
 
@@ -206,7 +223,8 @@ async function skimThenAnswer(address, pages) {
 async function reasonsForNoScore(address, pages) {
   const UNOPENED = 'No score: a choice counts once you open its answer.';
   for (const [steps, remark] of [
-    ['answer answer skip skip', TOO_FEW],
+    ['answer answer skip skip', NEEDS_RELOAD],
+    ['answer skip', TOO_FEW],
     ['answer answer', TOO_FEW],
     ['choose', TOO_FEW],
     ['choose choose choose choose', UNOPENED],
@@ -225,6 +243,9 @@ async function reasonsForNoScore(address, pages) {
 
   const page = await open(address, { reducedMotion: true });
   await choose(page, await page.getAttribute('.question[id^=advanced]', 'id'), 'right');
+  await forward(page);
+  await page.keyboard.press('End');
+  check('the last advanced page has no score', !(await page.innerText('.shown')).includes('predicted'), await page.innerText('.shown'));
   await page.keyboard.press('Escape');
   same('the summary after a choice in an advanced chapter', await score(page), TOO_FEW);
   await page.close();
@@ -249,8 +270,8 @@ async function endingInView(address, pages, size) {
   for (const isSkimmed of [false, true]) {
     const name = `the summary at ${size.width}x${size.height}${isSkimmed ? ' without a score' : ''}`;
     const page = await open(address, { ...size, reducedMotion: true });
+    await answerRightly(page, isSkimmed ? pages.filter(({ id }) => id === questionIds(pages)[0]) : pages);
     if (isSkimmed) await skim(page, pages);
-    await answerRightly(page, pages);
     await score(page);
     const box = (part) => page.locator(part).boundingBox();
     const [words, link, controls] = await Promise.all(['.shown .score', '.shown .ending a', '#controls'].map(box));
@@ -259,6 +280,52 @@ async function endingInView(address, pages, size) {
     if (SHORT_SIZES.includes(size)) await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
     const [table, nextStep, result] = await Promise.all(['.shown .outcomes', '.shown .next-step', '.shown .result'].map(box));
     check(`${name}: they cover nothing of the table or the next step`, [table, nextStep].every(({ y, height }) => y + height <= result.y + 1), { table, nextStep, result });
+    await page.close();
+  }
+}
+
+/**
+ * On every page with a stage, at its stop and at its end, and whichever option the reader has chosen or skipped.
+ * @type {(address: string) => Promise<void>}
+ */
+async function statusRowOnSmallLaptop(address) {
+  for (const choice of ['', '1', '2', '3']) {
+    const page = await open(address, { width: 1280, height: 600, reducedMotion: true });
+    const found = await page.evaluate(async (choice) => {
+      const press = (key) => document.dispatchEvent(new KeyboardEvent('keydown', { key }));
+      const rows = [];
+      const note = (moment) => {
+        const lowest = Math.max(...[...document.querySelectorAll('#picture text')].map((label) => label.getBoundingClientRect().bottom));
+        const room = document.getElementById('controls').getBoundingClientRect().top - lowest;
+        rows.push({ name: `page ${location.hash} ${moment}`, room, scrollY, fontPixels: measure().stage.fontPixels });
+      };
+      const show = (id) => new Promise((resolve) => {
+        if (location.hash === `#${id}`) return resolve();
+        addEventListener('hashchange', resolve, { once: true });
+        location.hash = id;
+      });
+      for (const section of document.querySelectorAll('section[data-clip]')) {
+        await show(section.id);
+        if (section.querySelector('.cue.stop')) {
+          press('r');
+          press('PageDown');
+          note('at its stop');
+          press('PageDown');
+          press('PageDown');
+        }
+        if (section.matches('.question')) press(choice);
+        note('at its end');
+        if (section.matches('.answer')) {
+          press('PageUp');
+          note('after its answer');
+        }
+      }
+      return rows;
+    }, choice);
+    check('stops, ends and closed questions were measured', ['stop', 'end', 'answer'].every((moment) => found.some(({ name }) => name.endsWith(moment))));
+    for (const row of found) {
+      check(`${row.name}, with the choice "${choice}": the status row is in view at 1280x600`, row.room >= 0 && row.scrollY === 0 && row.fontPixels >= 12, row);
+    }
     await page.close();
   }
 }

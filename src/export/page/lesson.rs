@@ -164,16 +164,17 @@ fn section(app: &mut App, recording: &mut Recording) -> Element {
     } else {
         section = section.child(narration.children(cues(app))).children(figure::of_page(app));
     }
-    section.children(question_options(state)).children(endings(state))
+    section.children(question_options(state)).children(endings(state, is_summary))
 }
 
-fn question_options(state: &LessonState) -> Option<Element> {
-    let question = state.beat().question.as_ref()?;
+fn question_options(state: &LessonState) -> Vec<Element> {
+    let Some(question) = &state.beat().question else { return Vec::new() };
     if state.page().kind == PageKind::Question {
-        return Some(options(question));
+        // Once the answer has been seen, the script says here why the options are disabled.
+        return vec![options(question), element("p").class("closed")];
     }
     let has_headline = state.staging().headline.is_some();
-    Some(answers(question, has_headline))
+    vec![answers(question, has_headline)]
 }
 
 /// The sentences that a summary derives from its runs, such as `All 16 runs report "completed"`.
@@ -272,14 +273,15 @@ pub(super) fn next_steps(state: &LessonState) -> Vec<Element> {
     ]
 }
 
-/// The next steps and, on a last page, the score and the link to the advanced chapters.
-fn endings(state: &LessonState) -> Vec<Element> {
+/// The next steps and, on a last page, the score and the link to the advanced chapters. The last advanced chapter
+/// sums up nothing, so it has a score only on a summary.
+fn endings(state: &LessonState, is_summary: bool) -> Vec<Element> {
     let mut endings = Vec::new();
     let steps = next_steps(state);
     if !steps.is_empty() {
         endings.push(element("div").class("ending").children(steps));
     }
-    if state.is_at_end() {
+    if state.is_at_end() && (is_summary || !state.is_advanced()) {
         // The script fills in the score.
         let score = element("span").class("score");
         endings.push(element("p").class("ending result").child(score).children(advanced_link(state)));
