@@ -6,6 +6,8 @@
 use super::phrases::{self, PhraseList, PhraseMatches};
 use super::{Reason, http};
 
+const NOT_SENT_LISTS: [PhraseList; 2] = [PhraseList::ConnectTimeout, PhraseList::NotConnected];
+
 /// A client that retried may list several failures. The first row that fits decides:
 ///
 /// | Failure | Example | Why it has this rank |
@@ -23,7 +25,7 @@ pub(super) fn find(matches: &PhraseMatches) -> Option<Reason> {
     if let Some(refusal) = highest_status(matches, |reason| matches!(reason, Reason::ToolReports4xx(_))) {
         return Some(refusal);
     }
-    if matches.has(PhraseList::ConnectTimeout) || matches.has(PhraseList::NotConnected) {
+    if NOT_SENT_LISTS.into_iter().any(|list| matches.has(list)) {
         return Some(Reason::ToolReportsNotSent);
     }
     highest_status(matches, |_| true)
@@ -35,34 +37,36 @@ fn highest_status(matches: &PhraseMatches, is_wanted: fn(Reason) -> bool) -> Opt
     statuses.max().map(http::classify_relayed_status)
 }
 
+/// The lists in which [`find`] looks.
+pub(super) fn lists() -> impl Iterator<Item = PhraseList> {
+    ambiguous_lists().chain(NOT_SENT_LISTS)
+}
+
 /// The lists in which [`find`] looks for an ambiguous failure.
-pub(super) const AMBIGUOUS_LISTS: [PhraseList; 7] = [
-    PhraseList::Status,
-    PhraseList::GatewayTimeout,
-    PhraseList::Timeout,
-    PhraseList::Disconnect,
-    PhraseList::ServerError,
-    PhraseList::Killed,
-    PhraseList::UnknownOutcome,
-];
+pub(super) fn ambiguous_lists() -> impl Iterator<Item = PhraseList> {
+    AMBIGUOUS_PHRASES.into_iter().map(|(list, _)| list).chain([PhraseList::Status])
+}
 
 /// All these reasons are ambiguous, so the order only picks the cause to report. For example, "gateway timeout" comes
 /// before the less specific "timeout".
+const AMBIGUOUS_PHRASES: [(PhraseList, Reason); 6] = [
+    (PhraseList::GatewayTimeout, Reason::ServerError(504)),
+    (PhraseList::Timeout, Reason::Timeout),
+    (PhraseList::Disconnect, Reason::Disconnect),
+    (PhraseList::ServerError, Reason::ServerError(500)),
+    (PhraseList::Killed, Reason::Killed),
+    (PhraseList::UnknownOutcome, Reason::UnknownOutcome),
+];
+
 fn ambiguous_phrase(matches: &PhraseMatches) -> Option<Reason> {
-    let reasons = [
-        (PhraseList::GatewayTimeout, Reason::ServerError(504)),
-        (PhraseList::Timeout, Reason::Timeout),
-        (PhraseList::Disconnect, Reason::Disconnect),
-        (PhraseList::ServerError, Reason::ServerError(server_error_status(matches))),
-        (PhraseList::Killed, Reason::Killed),
-        (PhraseList::UnknownOutcome, Reason::UnknownOutcome),
-    ];
-    reasons.into_iter().find(|(list, _)| matches.has(*list)).map(|(_, reason)| reason)
+    let (list, reason) = AMBIGUOUS_PHRASES.into_iter().find(|(list, _)| matches.has(*list))?;
+    let stated_status = if list == PhraseList::ServerError { server_error_status(matches) } else { None };
+    Some(stated_status.map_or(reason, Reason::ServerError))
 }
 
-/// The first 5xx number anywhere in the text, or 500 if there is none. This finds the bare number in "502 Bad Gateway",
-/// while `explicit_error_statuses` finds only labelled numbers, as in "HTTP 502".
-fn server_error_status(matches: &PhraseMatches) -> u16 {
+/// The first 5xx number anywhere in the text. This finds the bare number in "502 Bad Gateway", while
+/// `explicit_error_statuses` finds only labelled numbers, as in "HTTP 502".
+fn server_error_status(matches: &PhraseMatches) -> Option<u16> {
     let mut numbers = matches.words.iter().filter_map(|word| phrases::error_status(&word.text));
-    numbers.find(|status| *status >= 500).unwrap_or(500)
+    numbers.find(|status| *status >= 500)
 }

@@ -7,6 +7,8 @@ use super::phrases::{PhraseList, PhraseMatches};
 use crate::evidence::words;
 
 const LABEL_TOKENS_MAX: usize = 4;
+/// The phrases that make a label announce an error.
+pub(super) const ERROR_LIST: PhraseList = PhraseList::ErrorOpening;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Opening {
@@ -28,7 +30,7 @@ pub(super) fn opening(line: &str) -> Opening {
     let matches = PhraseMatches::new(&line);
     let position_in_label =
         |list| matches.word_ranges(list).next().map(|phrase| phrase.start).filter(|at| *at < label_word_count);
-    let error_at = position_in_label(PhraseList::ErrorOpening);
+    let error_at = position_in_label(ERROR_LIST);
     // A confirmation counts only if no negation comes before it: "Not created" confirms nothing.
     let confirmation_at = position_in_label(PhraseList::Confirmation)
         .filter(|at| position_in_label(PhraseList::Negation).is_none_or(|negation_at| negation_at > *at));

@@ -358,7 +358,8 @@ pub(super) struct Prefilter {
 }
 
 impl Prefilter {
-    pub(super) fn new(lists: &[PhraseList]) -> Self {
+    pub(super) fn new(lists: impl IntoIterator<Item = PhraseList>) -> Self {
+        let lists: Vec<PhraseList> = lists.into_iter().collect();
         let letters = |pattern: &&'static str| match *pattern {
             "4xx" => Some("4[0-9][0-9]"),
             "5xx" => Some("5[0-9][0-9]"),

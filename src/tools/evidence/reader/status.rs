@@ -7,6 +7,10 @@
 use super::phrases::{PhraseList, PhraseMatches};
 use super::{Reason, explicit_failure, lines};
 
+/// The phrases that make a status a timeout.
+pub(super) const TIMEOUT_LISTS: [PhraseList; 4] =
+    [PhraseList::Timeout, PhraseList::TimeoutWord, PhraseList::ConnectTimeout, PhraseList::GaveUpWaiting];
+
 /// Where a field is in its response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Placement {
@@ -25,11 +29,9 @@ pub(super) fn lost_outcome(name: &str, value: &str, placement: Placement) -> Opt
         return None;
     }
 
-    let timeouts =
-        [PhraseList::Timeout, PhraseList::TimeoutWord, PhraseList::ConnectTimeout, PhraseList::GaveUpWaiting];
     let mut status = PhraseMatches::new(&lines::truncate_middle(value));
-    status.drop_weaker_overlaps(PhraseList::Setting, &timeouts);
-    if timeouts.into_iter().any(|list| status.has(list)) {
+    status.drop_weaker_overlaps(PhraseList::Setting, &TIMEOUT_LISTS);
+    if TIMEOUT_LISTS.into_iter().any(|list| status.has(list)) {
         return Some(Reason::Timeout);
     }
     if is_plain_status && placement == Placement::TopLevel { other_lost_outcome(&status) } else { None }

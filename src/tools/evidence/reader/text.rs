@@ -25,7 +25,7 @@ use super::lines::{
     BYTES_KEPT_PER_END, FirstAndLastLine, QuotesToRemove, mask_quotations, only_closes_brackets, split_first_sentence,
     truncate_middle,
 };
-use super::opening::{Opening, before_colon, opening};
+use super::opening::{self, Opening, before_colon, opening};
 use super::phrases::{self, PhraseList, PhraseMatches};
 use super::status::{self, Placement};
 use super::{Classification, Reason, ResponseKind, error, explicit_failure, page};
@@ -35,6 +35,10 @@ use crate::evidence::guard_reply;
 const STATUS_WORDS_MAX: usize = 8;
 /// How a heading, a comment, or a line of a list, a table or a diff starts.
 const MARKUP: [char; 7] = ['#', '/', '*', '-', '+', '|', '>'];
+/// These phrases make a text of one line an error.
+const BAD_RESPONSE_LISTS: [PhraseList; 2] = [PhraseList::BadResponse, PhraseList::DecoderError];
+/// These phrases state a failure, although they are no [explicit one](explicit_failure).
+const BARE_FAILURE_LIST: PhraseList = PhraseList::BareTimeout;
 
 pub(super) fn classify(text: &str, context: Context<'_>) -> Classification {
     let by_words = if page::is_html(text) { classify_html(text, context) } else { classify_plain_text(text, context) };
@@ -51,24 +55,10 @@ pub(super) fn classify(text: &str, context: Context<'_>) -> Classification {
 
 /// A fast test for a line that is not flagged as an error, and is no HTML. If it is false, the line reports no error.
 pub(crate) fn may_report_error(line: &str) -> bool {
-    use PhraseList::{
-        BadResponse, BareTimeout, ConnectTimeout, DecoderError, ErrorOpening, GaveUpWaiting, NotConnected, Possibility,
-        TimeoutWord, Uncertainty,
-    };
+    // Each rule of `classify_plain_text` that finds an error needs a phrase of its own lists.
     static PHRASES: LazyLock<phrases::Prefilter> = LazyLock::new(|| {
-        let others = [
-            BadResponse,
-            BareTimeout,
-            ConnectTimeout,
-            DecoderError,
-            ErrorOpening,
-            GaveUpWaiting,
-            NotConnected,
-            Possibility,
-            TimeoutWord,
-            Uncertainty,
-        ];
-        phrases::Prefilter::new(&[explicit_failure::AMBIGUOUS_LISTS.as_slice(), &others].concat())
+        let lists = explicit_failure::lists().chain(status::TIMEOUT_LISTS).chain(BAD_RESPONSE_LISTS);
+        phrases::Prefilter::new(lists.chain([opening::ERROR_LIST, BARE_FAILURE_LIST, error::ADMISSION_LIST]))
     });
     line.contains('{') || guard_reply::has_escalation(line) || PHRASES.is_match(&line.to_lowercase())
 }
@@ -131,7 +121,7 @@ fn is_only_about_bad_response(lines: &FirstAndLastLine) -> bool {
         return false;
     }
     let matches = PhraseMatches::new(&mask_quotations(&lines.first, QuotesToRemove::All));
-    matches.has(PhraseList::BadResponse) || matches.has(PhraseList::DecoderError)
+    BAD_RESPONSE_LISTS.into_iter().any(|list| matches.has(list))
 }
 
 /// Reads the fields of a line such as `id: e1, status: queued_timeout`.
@@ -219,12 +209,12 @@ fn stated_failure(sentence: &str) -> Option<Reason> {
     let mut matches = PhraseMatches::new(&mask_quotations(statement, QuotesToRemove::All));
     // `Timeout` lists phrases such as "timed out". `BareTimeout` is the noun nearly alone, as in "Operation timeout".
     // "Request timeout set to 30" describes a setting, so its "timeout" is dropped.
-    matches.drop_weaker_overlaps(PhraseList::Setting, &[PhraseList::Timeout, PhraseList::BareTimeout]);
+    matches.drop_weaker_overlaps(PhraseList::Setting, &[PhraseList::Timeout, BARE_FAILURE_LIST]);
     let explicit = explicit_failure::find(&matches);
     // In "command not found: timeout", the word is the name of a program that did not start.
     let names_program = matches.has(PhraseList::NotStarted);
     let bare_timeout = if names_program { Reason::ProgramNotStarted } else { Reason::Timeout };
-    let bare_timeout = matches.has(PhraseList::BareTimeout).then_some(bare_timeout);
+    let bare_timeout = matches.has(BARE_FAILURE_LIST).then_some(bare_timeout);
     [explicit, bare_timeout].into_iter().flatten().max()
 }
 

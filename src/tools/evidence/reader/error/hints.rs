@@ -12,6 +12,9 @@ use crate::evidence::reader::lines::{self, FirstAndLastLine};
 use crate::evidence::reader::phrases::{self, PhraseList, PhraseMatches};
 use crate::evidence::reader::{Reason, explicit_failure};
 
+/// No text [admits a possible effect](admits_possible_effect) without one of these phrases.
+pub(in crate::evidence::reader) const ADMISSION_LIST: PhraseList = PhraseList::Possibility;
+
 /// The ambiguous failure at which a message hints.
 ///
 /// `explicit` is any unambiguous failure that the same message names outright, such as "HTTP 404".
@@ -33,7 +36,7 @@ pub(super) fn says_something_may_have_happened(matches: &PhraseMatches) -> bool 
     // In "you may not have required permissions", the word of refusal is an adjective.
     let participles = &positions(PhraseList::Participle) - &positions(PhraseList::Refusal);
 
-    matches.word_ranges(PhraseList::Possibility).any(|modal| {
+    matches.word_ranges(ADMISSION_LIST).any(|modal| {
         let verb = (modal.end..matches.words.len()).find(|word| !adverbs.contains(word));
         verb.is_some_and(|verb| participles.contains(&verb))
     })
@@ -45,7 +48,7 @@ pub(super) fn says_something_may_have_happened(matches: &PhraseMatches) -> bool 
 pub(in crate::evidence::reader) fn admits_possible_effect(matches: &PhraseMatches, confirms: bool) -> bool {
     let names_work = [PhraseList::Confirmation, PhraseList::Completed, PhraseList::Uncertainty]
         .into_iter()
-        .any(|list| matches.has_both_in_one_clause(PhraseList::Possibility, list));
+        .any(|list| matches.has_both_in_one_clause(ADMISSION_LIST, list));
     let names_failure =
         hints_at_disconnect(matches) || explicit_failure::find(matches).is_some_and(Reason::is_ambiguous);
     says_something_may_have_happened(matches) && (names_failure || (names_work && !confirms))
@@ -66,9 +69,8 @@ pub(super) fn hides_earlier_attempts(message: &ErrorMessage<'_>, explicit: Optio
 /// Whether an error ends with a connection that was not made, and an earlier line reports a timeout or the like.
 fn lists_ambiguous_attempt(message: &ErrorMessage<'_>, text: &str) -> bool {
     // An error can have many thousands of lines, and few of them are worth matching.
-    static MAY_BE_AMBIGUOUS: LazyLock<phrases::Prefilter> = LazyLock::new(|| {
-        phrases::Prefilter::new(&[explicit_failure::AMBIGUOUS_LISTS.as_slice(), &[PhraseList::BareTimeout]].concat())
-    });
+    static MAY_BE_AMBIGUOUS: LazyLock<phrases::Prefilter> =
+        LazyLock::new(|| phrases::Prefilter::new(explicit_failure::ambiguous_lists().chain([PhraseList::BareTimeout])));
 
     let phrases_in =
         |line| PhraseMatches::new(&FirstAndLastLine::new(line, message.arguments, lines::BYTES_KEPT_PER_END).first);

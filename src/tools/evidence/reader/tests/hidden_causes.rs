@@ -204,8 +204,8 @@ fn the_metadata_of_an_empty_result_names_no_cause() {
 
 #[test]
 fn the_filter_for_long_errors_passes_every_ambiguous_phrase() {
-    let lists = explicit_failure::AMBIGUOUS_LISTS;
-    let filter = phrases::Prefilter::new(&lists);
+    let lists: Vec<_> = explicit_failure::ambiguous_lists().collect();
+    let filter = phrases::Prefilter::new(lists.clone());
     for (phrase, example) in phrases::entries() {
         let is_ambiguous =
             explicit_failure::find(&phrases::PhraseMatches::new(example)).is_some_and(Reason::is_ambiguous);
