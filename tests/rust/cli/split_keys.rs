@@ -84,7 +84,7 @@ fn the_advice_sends_once_only_if_a_resend_can_do_harm() {
             (with(key_first(), "repeat", "conflict"), false),
             (json!({ "recorded": "before" }), false),
         ],
-        5,
+        4,
     ) {
         let file = json!({ "strategy": "naive-retry", "contract": contract, "fault": "none" });
 

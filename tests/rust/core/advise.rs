@@ -198,7 +198,7 @@ fn sdk_retries_do_not_hide_an_unsafe_client() {
         ("sdk-retries-without-key", "per-attempt", false),
         ("sdk-retries-with-key", "per-intent", true),
     ];
-    for (waits, key, is_safe) in effort::sampled(cases, 3) {
+    for (waits, key, is_safe) in effort::sampled(cases, 2) {
         let scenario = default_scenario(Contract::preset("keyed").expect("a preset"));
         let scenario = answered(&scenario, "attempts", "3-then-escalate");
         let advice = advise(&answered(&answered(&scenario, "client-key", key), "timeout", waits));
@@ -303,13 +303,10 @@ fn lookup_by_key_is_only_recommended_if_the_service_supports_it() {
 
 #[test]
 fn a_service_side_fix_comes_with_the_recipe_for_today() {
-    for (contract, request, lifetime) in effort::sampled(
-        [
-            ("github-create-issue", "add support for idempotency keys", "0s"),
-            ("qonto", "keep keys for at least 2 hours", "1725s"),
-        ],
-        2,
-    ) {
+    for (contract, request, lifetime) in [
+        ("github-create-issue", "add support for idempotency keys", "0s"),
+        ("qonto", "keep keys for at least 2 hours", "1725s"),
+    ] {
         let contract = Contract::preset(contract).expect("a preset");
         let advice = advise(&answered(&default_scenario(contract.clone()), "client-key", "per-attempt"));
         let summary = fix_summary(&advice);

@@ -94,7 +94,7 @@ fn every_tool_gives_the_same_answer_and_a_run_that_shows_it() {
         (json!("pinned-intent-key"), None),
         (once("per-intent"), None),
     ];
-    for (strategy, charges) in effort::sampled(cases, 10) {
+    for (strategy, charges) in effort::sampled(cases, 9) {
         let file = file(&strategy);
         let (explore_status, explored) = command("explore --faults 2", &file);
         let (advise_status, advised) = command("advise", &file);

@@ -469,7 +469,7 @@ fn a_pinned_key_without_saved_state_is_safe_only_if_its_record_survives() {
 #[test]
 fn the_setup_says_if_its_retention_is_a_guess() {
     for (contract, answers, is_guess) in
-        effort::sampled([("keyed", "retention=not-sure", true), ("paypal", "", true), ("stripe-v1", "", false)], 3)
+        effort::sampled([("keyed", "retention=not-sure", true), ("paypal", "", true), ("stripe-v1", "", false)], 2)
     {
         let report = report(contract, answers);
 

@@ -16,7 +16,9 @@ pub(crate) fn either<T>(all: T, sample: T) -> T {
     if is_thorough() { all } else { sample }
 }
 
-/// Every item in a thorough run, otherwise every `step`-th.
+/// Every item in a thorough run, otherwise every `step`-th, from the first.
+///
+/// If the items have opposite results, such as a pass and a failure, choose a step that keeps one of each.
 pub(crate) fn sampled<T>(items: impl IntoIterator<Item = T>, step: usize) -> impl Iterator<Item = T> {
     items.into_iter().step_by(either(1, step))
 }

@@ -65,7 +65,7 @@ fn enter_leads_through_the_questions_to_the_advice_and_the_recipe() {
 fn the_advice_sends_once_until_the_retention_is_stated() {
     for (keys, heading) in effort::sampled(
         [("y = =", "(send once)"), ("y = ← =", "(pin the key)"), ("y Tab 2 4 h Enter =", "(pin the key)")],
-        3,
+        2,
     ) {
         let mut app = opened();
 

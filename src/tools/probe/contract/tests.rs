@@ -73,7 +73,8 @@ fn no_failure_of_any_check_leaves_a_resend_approved() {
         }
     }
 
-    for (check, defect, run, is_resend_safe) in crate::effort::sampled(cases, 4) {
+    let (safe, unsafe_cases): (Vec<_>, Vec<_>) = cases.into_iter().partition(|(.., is_resend_safe)| *is_resend_safe);
+    for (check, defect, run, is_resend_safe) in crate::effort::sampled(unsafe_cases, 5).chain(safe) {
         assert_eq!(passes_explore(&run), is_resend_safe, "{check}: {defect}");
         assert_eq!(is_resend_advised(&run), is_resend_safe, "{check}: {defect}");
     }
