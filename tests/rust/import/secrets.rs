@@ -59,6 +59,17 @@ const TEXTS: &[&str] = &[
     "k = 'DUMMY'; value = 'Bearer ' + k",
     r#"k = "DUMMY"; post(url, headers={"Authorization": "Bearer {}".format(k)})"#,
     "k = 'DUMMY'; post(url, headers={'X-Api-Key': k})",
+    "key = 'DUMMY'; post(url, auth=(key, ''))",
+    "pw = 'DUMMY'; post(url, auth=('ann', pw))",
+    "key = 'DUMMY'; Client(api_key=key).messages.create(to='ann')",
+    "key = 'DUMMY'; post(f'https://shop.test/orders?api_key={key}')",
+    "key = 'DUMMY'; post(f'https://shop.test/orders?key={key}')",
+    "key = 'DUMMY'; post('https://shop.test/orders?a=1&token=' + key)",
+    "key = 'DUMMY'; post('https://shop.test/orders?token={}'.format(key))",
+    "key = 'DUMMY'; request.add_header('X-Api-Key', key)",
+    "key = 'DUMMY'; note(key=key); stripe.api_key = key",
+    "const k = 'DUMMY'; new Client({ apiKey: k })",
+    "const k = 'DUMMYDUMMYDUMMYDUMMY'; fetch(`https://discord.com/api/webhooks/12/${k}`)",
     "echo DUMMY | sudo -S make install",
     "echo DUMMY|sudo -kS make",
     r"printf '%s\n' 'a DUMMY' | sudo -u app --stdin make",
@@ -251,5 +262,19 @@ fn a_value_stays_visible_unless_its_use_shows_a_secret() {
         "sudo tee orders <<< ord_7Kq2",
     ] {
         assert_contains(&outputs(&retried("Bash", &json!({"command": line}))), &["ord_7Kq2"]);
+    }
+}
+
+#[test]
+fn an_idempotency_key_in_a_variable_stays_visible_beside_a_credential() {
+    for uses in [
+        "post(url, auth=(token, ''), headers={'Idempotency-Key': key})",
+        "pay(api_key=token,idempotency_key=key)",
+        "post(f'https://shop.test/?api_key={token}&idempotency_key={key}')",
+    ] {
+        let masked =
+            retryscope_tools::evidence::secrets::mask_text(&format!("key = 'order-7'; token = 'DUMMY'; {uses}"));
+
+        assert!(masked.contains("key = 'order-7'") && !masked.contains("DUMMY"), "{masked}");
     }
 }

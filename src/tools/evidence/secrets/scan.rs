@@ -14,6 +14,7 @@
 //! Throughout, `before` and `after` are the whole text on each side of the current word.
 
 mod by_use;
+mod inlined;
 mod values;
 
 use std::collections::HashSet;
@@ -47,7 +48,7 @@ pub(super) fn find_secrets(text: &str) -> Vec<&str> {
     }
 
     // A variable is assigned before its use, so the text is scanned again if a secret has been in a new variable.
-    let mut variables = HashSet::new();
+    let mut variables = inlined::secret_variables(text);
     let mut secrets = Vec::new();
     for _ in 0..=VARIABLE_CHAIN_MAX {
         let known_count = variables.len();

@@ -46,7 +46,8 @@ pub(super) fn variable_in_code<'a>(text: &'a str, value: &'a str) -> Option<&'a 
     let name = if before.trim_end_matches(' ').strip_suffix(':').is_some_and(|name| name.ends_with(QUOTES)) {
         leading_name(value)
     } else {
-        let after = from_value[value.len()..].trim_start_matches(QUOTES).trim_start_matches(' ');
+        let after =
+            from_value[value.len()..].trim_start_matches('}').trim_start_matches(QUOTES).trim_start_matches(' ');
         let operand = ["+", "%", ".format("].iter().find_map(|operator| after.strip_prefix(operator))?;
         leading_name(operand.trim_start_matches([' ', '(']))
     };
