@@ -1,4 +1,4 @@
-"""Measures how the time and memory of `retryscope import` grow with one shell line that can resend its write.
+"""Measures how the time and memory of `retryscope import` grow with one long shell line, or its output.
 
     python3 benches/import_shell.py PROGRAM
 
@@ -28,6 +28,11 @@ SHAPES: dict[str, Callable[[int], tuple[str, str]]] = {
     "many calls of a function": lambda n: (f"send_order() {{ {POST}; }}; " + "send_order || " * n + "exit", ""),
     "many lines of output": lambda n: (LOOP, "Waiting for the shop to open its doors again, which may take long\n" * n * 2),
     "many objects on a line": lambda n: (LOOP, json.dumps({"id": 1, "note": "x" * 100}) * n * 2),
+    "indented comments": lambda n: ("python3 - <<'E'\n" + "        # a comment\n" * n * 2 + "E", ""),
+    "many variables in code": lambda n: (
+        "python3 - <<'E'\n" + "".join(f"v{i} = 'a'; requests.post(url, auth=(v{i}, ''))\n" for i in range(n)) + "E",
+        "Error: timed out",
+    ),
     # The cost per byte rises once below 2 MB, so both sizes are at least that.
     "unclosed objects": lambda n: (LOOP, '{"a":' * n * 80),
 }

@@ -3,7 +3,7 @@
 use retryscope_tools::import::{Importer, Options};
 use serde_json::{Value, json};
 
-use crate::import::harness::{analyze, tally};
+use crate::import::harness::{analyze, retryscope, tally};
 
 const CREATED: &str = r#"{"id":"re_2"}"#;
 const LINE: &str = "curl -d order=7 http://shop.test/refunds";
@@ -195,4 +195,65 @@ fn an_item_that_is_closed_while_it_runs_is_no_success() {
 
     assert_eq!(tally(&analyze(&(turn("in_progress", "") + &turn("completed", "")))), "1 possible");
     assert_eq!(tally(&analyze(&turn("completed", "").repeat(2))), "2 unknown");
+}
+
+fn function(id: &str, namespace: Option<&str>, name: &str, arguments: &Value, output: &str) -> Vec<Value> {
+    let arguments = arguments.to_string();
+    let call =
+        json!({"type": "function_call", "call_id": id, "namespace": namespace, "name": name, "arguments": arguments});
+    vec![response_item(&call), response_item(&json!({"type": "function_call_output", "call_id": id, "output": output}))]
+}
+
+fn passes(parts: &[Vec<Value>]) -> bool {
+    retryscope(&["import", "-", "--check"], Value::from(parts.concat()).to_string()).status == 0
+}
+
+#[test]
+fn the_namespaces_of_codex_reach_no_service() {
+    for (namespace, should_pass) in [("collaboration", true), ("multi_agent_v1", true), ("desk", false)] {
+        let call = |id, output| function(id, Some(namespace), "send_message", &json!({"to": "ann"}), output);
+        let source = format!("await tools.{namespace}__create_task({{to: 'ann'}})");
+
+        assert_eq!(passes(&[call("a", "Error: timed out"), call("b", "{}")]), should_pass, "{namespace}");
+        assert_eq!(passes(&[script(&source, &[], "Error: timed out"), script(REFUND, &[], CREATED)]), should_pass);
+    }
+}
+
+#[test]
+fn a_wait_that_completes_a_script_is_its_result() {
+    let framed = |status: &str, output: &str| format!("{status}\nWall time 9.0 seconds\nOutput:\n{output}");
+    let running = |output| framed("Script running with cell ID 7", output);
+    let wait = |id, cell, output: String| function(id, None, "wait", &json!({"cell_id": cell}), &output);
+    let completed = |cell, output| wait("w", cell, framed("Script completed", output));
+    for (case, waits, should_pass) in [
+        ("completed", vec![completed("7", CREATED)], true),
+        ("later", vec![wait("v", "7", running("")), completed("7", CREATED)], true),
+        ("still running", vec![wait("v", "7", running(CREATED))], false),
+        ("another cell", vec![completed("8", CREATED)], false),
+        ("with a timeout", vec![completed("7", "Error: timed out")], false),
+        ("after a timeout", vec![wait("v", "7", running("Error: timed out")), completed("7", "")], false),
+        ("failed", vec![wait("w", "7", framed("Script failed", ""))], false),
+    ] {
+        let tidy = function("t", None, "exec_command", &json!({"cmd": "python3 tidy.py"}), "");
+
+        assert_eq!(
+            passes(&[vec![script(REFUND, &[], &running(""))], waits, vec![tidy]].concat()),
+            should_pass,
+            "{case}"
+        );
+    }
+}
+
+#[test]
+fn a_timeout_in_any_poll_of_a_script_counts() {
+    let running = "Process running with session ID 7\nOutput:\n";
+    for (output, should_pass) in [("Error: request timed out", false), ("paid", true)] {
+        let start = |id, output| function(id, None, "exec_command", &json!({"cmd": "./payroll.sh"}), output);
+        let poll = |id, output: &str| function(id, None, "write_stdin", &json!({"session_id": 7}), output);
+
+        let parts =
+            [start("a", running), poll("b", running), poll("c", &format!("{running}{output}")), start("d", "paid")];
+
+        assert_eq!(passes(&parts), should_pass, "{output}");
+    }
 }

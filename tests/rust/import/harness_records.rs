@@ -102,8 +102,9 @@ fn a_message_to_another_agent_is_no_write() {
     for (name, input, should_pass) in [
         ("SendMessage", json!({"to": "ann", "summary": "Nudge", "message": "Go on"}), true),
         ("SendMessage", json!({"to": "ann", "message": "Go on"}), false),
-        ("collaboration__send_message", json!({"to": "ann", "message": "Go on"}), true),
-        ("multi_agent_v1__send_input", json!({"to": "ann", "message": "Go on"}), true),
+        ("collaboration__send_message", json!({"to": "ann", "message": "Go on"}), false),
+        ("multi_agent_v1__send_input", json!({"to": "ann", "message": "Go on"}), false),
+        ("exec", json!("await tools.collaboration__create_task({title: 'Tea'})"), false),
         ("mcp__collaboration__send_message", json!({"to": "ann", "message": "Go on"}), false),
     ] {
         let steps = vec![tool(name, &input, "Request timed out", true), tool(name, &input, "{}", false)];
@@ -182,4 +183,158 @@ fn a_loop_in_the_background_hides_its_errors_until_its_output_is_read() {
     }
     assert!(passes(vec![bash(ORDER, STARTED)]));
     assert!(!passes(vec![bash(&format!("{ORDER} --retry 2 &"), "")]));
+}
+
+const SCRIPT_TIMEOUT: &str = "requests.exceptions.ReadTimeout: Read timed out.";
+
+fn task_output(exit_code: Option<i32>, output: &str) -> Step {
+    let status = match exit_code {
+        Some(code) => format!("<retrieval_status>success</retrieval_status>\n\n<exit_code>{code}</exit_code>"),
+        None => "<retrieval_status>timeout</retrieval_status>\n\n<status>running</status>".to_owned(),
+    };
+    tool("TaskOutput", &json!({"task_id": "b1"}), &format!("{status}\n\n<output>\n{output}\n</output>"), false)
+}
+
+fn tail(output: &str) -> Step {
+    bash("tail -20 /tasks/b1.output", output)
+}
+
+/// Every way to see a command's output, apart from a poll.
+fn looks(output: &str) -> [Step; 5] {
+    [
+        read_output(output),
+        tail(output),
+        bash("date; cd /tasks && tail 'b1.output'; ls", &format!("Monday\n{output}\nb1.output")),
+        tool("Read", &json!({"file_path": "/tasks/b1.output", "limit": 9}), &format!("     7→{output}"), false),
+        tool("Bash", &json!({"command": "tail /tasks/b1.output; false"}), &format!("Exit code 1\n{output}"), true),
+    ]
+}
+
+#[test]
+fn an_error_in_any_look_puts_a_line_in_doubt_that_hides_its_exit_code() {
+    let script = "./payroll.sh 2>&1 | tail";
+    for (line, next) in [(script, bash(script, "paid")), (ISSUE, later_write())] {
+        for (output, should_pass) in [(SCRIPT_TIMEOUT, false), ("Working", true)] {
+            let polls = [task_output(None, output), task_output(Some(0), output)];
+            for look in looks(output).into_iter().chain(polls) {
+                for between in [[look.clone(), notice(0)], [notice(0), look.clone()]] {
+                    let steps = [&[bash(line, MOVED)], &between[..], std::slice::from_ref(&next)].concat();
+
+                    assert_eq!(passes(steps), should_pass, "{line}: {between:?}");
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn nothing_clears_the_doubt_that_a_look_has_raised_about_a_script() {
+    for start in [STARTED, MOVED] {
+        for later in [vec![], vec![notice(0)], vec![notice(1), read_output("paid")], vec![task_output(Some(0), "paid")]]
+        {
+            let steps =
+                [vec![bash("./payroll.sh", start), tail(SCRIPT_TIMEOUT)], later, vec![bash("./payroll.sh", "")]];
+
+            assert!(!passes(steps.concat()), "{steps:?}");
+        }
+    }
+}
+
+#[test]
+fn a_partial_look_changes_nothing_after_a_plain_success_and_settles_nothing() {
+    let own_timeout =
+        tool("Bash", &json!({"command": "tail -f /tasks/b1.output"}), "Command timed out after 2m 0s", true);
+    for (line, between, should_pass) in [
+        ("./payroll.sh", vec![notice(0), tail(SCRIPT_TIMEOUT)], true),
+        ("cd app && ./payroll.sh", vec![notice(0), tail(SCRIPT_TIMEOUT)], true),
+        ("./payroll.sh", vec![notice(1), tail("No such month")], false),
+        ("./payroll.sh", vec![tail("paid")], false),
+        ("./payroll.sh | tail", vec![notice(0), own_timeout], true),
+        ("./payroll.sh | tail", vec![notice(0), bash("tail /tasks/ab1.output", SCRIPT_TIMEOUT)], true),
+    ] {
+        let steps = [vec![bash(line, MOVED)], between, vec![bash(line, "paid")]].concat();
+
+        assert_eq!(passes(steps.clone()), should_pass, "{steps:?}");
+    }
+    assert!(passes(vec![bash(ORDER, MOVED), notice(0), tail(CURL_TIMEOUT), later_write()]));
+    assert!(!passes(vec![bash(&format!("{ORDER} | jq ."), MOVED), notice(0), tail(CURL_TIMEOUT), later_write()]));
+}
+
+#[test]
+fn the_exit_code_of_a_poll_counts_for_a_script_as_that_of_a_notice() {
+    for (start, exit_code) in [STARTED, MOVED].into_iter().flat_map(|start| [0, 1, 124].map(|code| (start, code))) {
+        let after = |end| passes(vec![bash("./payroll.sh", start), end, bash("./payroll.sh", "paid")]);
+
+        assert_eq!(after(task_output(Some(exit_code), "")), after(notice(exit_code)), "{exit_code}: {start}");
+    }
+}
+
+#[test]
+fn a_last_poll_does_not_undo_the_error_that_an_earlier_one_has_shown() {
+    let steps = vec![bash(ISSUE, STARTED), task_output(None, SCRIPT_TIMEOUT), task_output(Some(0), ""), later_write()];
+
+    assert!(!passes(steps));
+}
+
+#[test]
+fn only_a_plainly_unrelated_request_leaves_a_notice_in_time() {
+    for (first, second, should_pass) in [
+        (ORDER, "curl -fsS -d text=hello https://chat.test/messages", true),
+        (ORDER, "curl -fsS -d text=hello https://shop.test/messages", true),
+        (ORDER, "curl -fsS -d sku=tea https://backup.test/v2/orders", false),
+        (ORDER, "curl -fsS -d item=chai http://shop.test/orders/?again=1", false),
+        (ORDER, "curl -fsS -d @order.json https://backup.test/orders", false),
+        (ORDER, "curl -fsS -d item=$ITEM https://backup.test/orders", false),
+        (ORDER, "curl -fsS -d text=hello $URL", false),
+        ("curl -fsS -X POST https://shop.test/7/refund", "curl -fsS -X POST https://backup.test/7/refund", false),
+    ] {
+        let steps = vec![bash(first, STARTED), bash(second, r#"{"id":2}"#), notice(0)];
+
+        assert_eq!(passes(steps), should_pass, "{second}");
+    }
+}
+
+#[test]
+fn a_call_that_the_user_may_have_stopped_counts_only_if_it_is_repeated() {
+    let declined = "The user doesn't want to proceed with this tool use. The tool use was rejected.";
+    let marker = |id: Value| {
+        let message = json!({"role": "user", "content": "[Request interrupted by user for tool use]"});
+        vec![json!({"message": message, "interruptedMessageId": id})]
+    };
+    let refund = |order, output, is_error| tool("mcp__shop__create_refund", &json!({"order": order}), output, is_error);
+    let stopped_command = || tool("Bash", &json!({"command": ORDER}), declined, true);
+    for (case, steps, should_pass) in [
+        ("repeated", vec![refund(7, declined, true), marker("m1".into()), refund(7, r#"{"id":2}"#, false)], false),
+        ("a command", vec![stopped_command(), marker("m1".into()), bash(ORDER, r#"{"id":2}"#)], false),
+        ("corrected", vec![refund(7, declined, true), marker("m1".into()), refund(8, r#"{"id":2}"#, false)], true),
+        ("declined", vec![refund(7, declined, true), marker(Value::Null), refund(7, r#"{"id":2}"#, false)], true),
+        (
+            "stopped later",
+            vec![stopped_command(), bash("ls", ""), marker("m2".into()), bash(ORDER, r#"{"id":2}"#)],
+            true,
+        ),
+    ] {
+        assert_eq!(passes(steps), should_pass, "{case}");
+    }
+}
+
+#[test]
+fn a_raw_block_of_copilot_is_a_copy_only_if_its_message_requests_that_call() {
+    let block = |id: &str, input: &str| json!({"type": "custom_tool_call", "call_id": id, "input": input});
+    for (blocks, should_pass) in [
+        (vec![block("r1", "a patch")], true),
+        (vec![block("r1", "another patch")], false),
+        (vec![block("r1", "a patch"), block("r2", "a patch")], false),
+        (vec![json!({"type": "function_call", "call_id": "r1", "name": "pay", "arguments": "a patch"})], false),
+    ] {
+        let request = json!({"toolCallId": "c", "name": "apply_patch", "arguments": "a patch"});
+        let events = [
+            ("assistant.message", json!({"toolRequests": [request], "serverTools": {"rawContentBlocks": blocks}})),
+            ("tool.execution_start", json!({"toolCallId": "c", "toolName": "apply_patch", "arguments": "a patch"})),
+            ("tool.execution_complete", json!({"toolCallId": "c", "success": true, "result": {"content": "Done"}})),
+        ];
+        let log = events.map(|(kind, data)| json!({"type": kind, "data": data}).to_string()).join("\n");
+
+        assert_eq!(retryscope(&["import", "-", "--check"], log).status == 0, should_pass, "{blocks:?}");
+    }
 }

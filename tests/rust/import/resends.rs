@@ -238,6 +238,61 @@ fn a_loop_in_code_is_open_only_after_a_visible_failure() {
 }
 
 #[test]
+fn only_real_code_starts_the_loop_in_which_a_key_is_renewed() {
+    let pay = |above: &str, key: &str| {
+        let post = format!("requests.post('https://shop.test/orders', headers={{'Idempotency-Key': {key}}})");
+        format!("python3 - <<'E'\n{above}\nkey = str(uuid.uuid4())\nfor i in range(3):\n  {post}\n  break\nE")
+    };
+    let openings = [
+        "# Pay the invoice for March",
+        "import uuid  # one key for all tries, while it lasts",
+        "print(f'Paying for {month}')",
+        "\"\"\"A function\nfor payments.\"\"\"",
+        "/* for March */",
+    ];
+    for above in openings {
+        assert_eq!(misjudged(&[&pay(above, "key")], true), NONE);
+        assert_eq!(misjudged(&[&pay(above, "str(time.time())")], false), NONE);
+    }
+}
+
+#[test]
+fn code_that_retries_may_hide_a_try_once_it_has_outlasted_its_time_limit() {
+    for (code, should_pass) in [
+        ("for attempt in range(3): requests.post(url, timeout=5)", false),
+        ("for attempt in range(3): requests.post(url, timeout = (2.5, 30))", false),
+        ("TIMEOUT = 5\nfor attempt in range(3): requests.post(url, timeout=TIMEOUT)", false),
+        ("retry(() => axios.post(url, body, {timeout: 5_000}))", false),
+        ("retry(() => axios.post(url, body, {signal: AbortSignal.timeout(5000)}))", false),
+        ("for attempt in range(3): requests.post(url, timeout=10)", true),
+        ("retry(() => axios.post(url, body, {timeout: 10 * 1000}))", true),
+        ("for attempt in range(3): requests.post(url, connect_timeout=5)", true),
+        ("retry(() => axios.post(url)); setTimeout(2000)", true),
+        ("while items: requests.post(url, timeout=5)", true),
+        ("for attempt in range(3): requests.post(url, timeout=5, headers={'Idempotency-Key': 'k1'})", true),
+    ] {
+        let line = format!("python3 - 2>/dev/null <<'E'\n{code}\nE");
+
+        assert_eq!(passes(&[run(&line, ORDER)]), should_pass, "{code}");
+        assert!(passes(&[Run { ms: Some(2_000), ..run(&line, ORDER) }]), "{code}");
+    }
+}
+
+#[test]
+fn a_quote_in_a_regular_expression_starts_no_string() {
+    for before in
+        [r"s.replace(/'/g, '');", r#"const q = /["/]/;"#, r"if (!/\/`/.test(s)) f();", "n = a / 2, b = 'c' / 3;"]
+    {
+        let [first, retry] = ["", ", {timeout: 9}"]
+            .map(|options| format!("node <<'E'\n{before} axios.post('https://shop.test/orders', body{options})\nE"));
+
+        let runs = [run(&first, "Exit code 1\nError: timeout of 5000ms exceeded"), run(&retry, ORDER)];
+
+        assert_eq!(analyze(&session(&runs)).findings.len(), 1, "{before}");
+    }
+}
+
+#[test]
 fn a_call_in_a_string_counts_only_if_the_string_interpolates() {
     for (code, is_write) in [
         ("text.replace('queue.send(a)', '''queue.send(b)''')", false),
@@ -450,7 +505,9 @@ fn a_command_that_ran_again_is_open_after_a_failure_with_a_cause() {
         ("./payroll.sh && echo Done", "paid 3\nError: request timed out\nDone", true),
         ("./payroll.sh", "worker 3 is still running", true),
         ("./payroll.sh; grep -n EOF a.go", "paid 3\n147-if errors.Is(err, io.ErrUnexpectedEOF) {\n148-}", true),
-        ("./payroll.sh | tail", "job 4 stopped: TimeoutError in step 2\njob 5 done", true),
+        ("./payroll.sh | tail", "job 3 done\njob 4 stopped: TimeoutError in step 2\njob 5 done", true),
+        ("./payroll.sh | tail", "payroll: error: request timed out\nexiting", false),
+        ("./payroll.sh", "panic: Post \"https://bank.test\": context deadline exceeded\n\nmain.main()", false),
         ("./payroll.sh", "Exit code 137\nKilled", true),
         ("./payroll.sh", "Exit code 1\nHTTP 404 Not Found", true),
         ("npm test && KEYED | jq .", SHELL_TIMEOUT, true),

@@ -44,7 +44,9 @@ fn from_writing_line(code: &str) -> &str {
     let mut rest = code;
     for line in code.split_inclusive(['\n', ';']) {
         let literals = code::string_literals(line);
-        if code::direct_write(&code::Code::new(line), "").is_some() || literals.iter().any(|text| sql::is_write(text)) {
+        if code::direct_write(&code::Code::new(line), "", false).is_some()
+            || literals.iter().any(|text| sql::is_write(text))
+        {
             return rest;
         }
         rest = &rest[line.len()..];

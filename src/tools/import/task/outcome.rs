@@ -76,6 +76,11 @@ impl CallOutcome {
         }
     }
 
+    /// An error without a named cause is too often a command's ordinary output, such as "killed".
+    pub(in crate::import) fn is_ambiguous_with_cause(self) -> bool {
+        self.is_ambiguous() && self != Self::AmbiguousError
+    }
+
     pub(super) fn conclusion(self) -> evidence::Outcome {
         match self {
             Self::Status(status) if is_success(status) => evidence::Outcome::Success,

@@ -32,6 +32,8 @@ pub(in crate::import) struct WriteOutline {
     /// The path and query of the URL. It is the same for all writes without one.
     pub path: Fingerprint,
     pub objects: RouteObjects,
+    /// The host and the path of a command's request, if the line spells out its address and its body.
+    literal_address: Option<Fingerprint>,
     /// The value of `--task-field`, which may also be an option or a header of a command.
     pub task_field: Option<Fingerprint>,
 }
@@ -65,7 +67,13 @@ impl WriteOutline {
         let tool = Fingerprint::of((&command.program, &command.subcommand));
         let task_field = task_field(fields, options);
         if command.tool_kind == ToolKind::Http {
-            return Self::new(tool, fields["url"].as_str().unwrap_or_default(), &fields["body"], task_field);
+            let url = fields["url"].as_str().unwrap_or_default();
+            // A variable, a substitution or a file may hold anything.
+            let request = format!("{url} {}", fields["body"]);
+            let is_literal = !["$", "`", "\"@", "\"<", "\"-\""].iter().any(|mark| request.contains(mark));
+            let address = url.split('?').next().and_then(|it| it.rsplit("://").next()).unwrap_or_default();
+            let literal_address = is_literal.then(|| Fingerprint::of(address.trim_end_matches('/').to_lowercase()));
+            return Self { literal_address, ..Self::new(tool, url, &fields["body"], task_field) };
         }
 
         let mut payload = fields.as_object().cloned().unwrap_or_default();
@@ -83,8 +91,17 @@ impl WriteOutline {
             values: PayloadValues::of(payload),
             path: Fingerprint::of(path_and_query(route)),
             objects: RouteObjects::of(route),
+            literal_address: None,
             task_field,
         }
+    }
+
+    /// Whether the two are literal requests that share neither their address nor a value. A request without a value
+    /// may be a failover of any other.
+    pub(in crate::import) fn is_unrelated_request(&self, other: &Self) -> bool {
+        let differ_in_address = self.literal_address.zip(other.literal_address).is_some_and(|(one, two)| one != two);
+        let have_values = !self.values.as_slice().is_empty() && !other.values.as_slice().is_empty();
+        differ_in_address && have_values && !self.values.shares_value_with(&other.values)
     }
 }
 

@@ -89,7 +89,7 @@ pub(in crate::import) fn text_of_write(input: &Value, index: usize) -> Option<St
         }
     };
     let writes =
-        sources.iter().flatten().map(|source| source.find_writes().writes).find(|writes| !writes.is_empty())?;
+        sources.iter().flatten().map(|source| source.find_writes(false).writes).find(|writes| !writes.is_empty())?;
     Some(writes.get(index)?.origin.as_ref()?.text())
 }
 

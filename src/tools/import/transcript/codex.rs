@@ -49,8 +49,8 @@ fn parse_line(line: &Value) -> Option<ParsedRecord> {
         "response_item" if is_injected_prompt(payload) => vec![Entry::UserMessage],
         "response_item" => {
             if let Some(output) = payload.get("output").and_then(framing::without_codex_header) {
-                let is_flagged_as_error = false;
-                let entries = vec![Entry::result(&payload["call_id"], &output, is_flagged_as_error)];
+                let result = ToolResult::from_output(&payload["call_id"], &output);
+                let entries = vec![Entry::Result(ToolResult { ends_script: output["endsScript"] == true, ..result })];
                 return Some(ParsedRecord { format: Some(LogFormat::Codex), entries });
             }
             // The payload is an item of OpenAI's Responses API, or else a chat message.

@@ -1,10 +1,14 @@
 //! The session events of GitHub Copilot CLI.
 
+use std::collections::HashMap;
+
 use serde_json::Value;
 
 use super::content::{identifier, message_text};
 use super::{Entry, ParsedRecord, framing};
+use crate::evidence::Fingerprint;
 use crate::import::format::LogFormat;
+use crate::import::tool::parse_named_arguments;
 
 pub(super) fn parse(line: &Value) -> Option<ParsedRecord> {
     let data = line.get("data")?;
@@ -36,6 +40,23 @@ pub(super) fn parse(line: &Value) -> Option<ParsedRecord> {
         _ => return None,
     };
     Some(ParsedRecord { format: Some(LogFormat::Copilot), entries: entry.into_iter().collect() })
+}
+
+/// A message may repeat the calls that it requests as the provider's raw blocks, under other ids. This removes one such
+/// copy for each request.
+pub(super) fn without_raw_copies(mut line: Value) -> Value {
+    let content = |arguments: &Value| Fingerprint::of(parse_named_arguments(arguments.clone()));
+    let mut requests: HashMap<Fingerprint, Vec<Value>> = HashMap::new();
+    for request in line["data"]["toolRequests"].as_array().into_iter().flatten() {
+        requests.entry(content(&request["arguments"])).or_default().push(request["name"].clone());
+    }
+    if let Some(Value::Array(blocks)) = line.pointer_mut("/data/serverTools/rawContentBlocks") {
+        blocks.retain(|block| {
+            let names = block.get("input").or(block.get("arguments")).and_then(|it| requests.get_mut(&content(it)));
+            names.and_then(|names| names.pop_if(|name| block["name"].is_null() || block["name"] == *name)).is_none()
+        });
+    }
+    line
 }
 
 /// The session id, on a line that starts a session.

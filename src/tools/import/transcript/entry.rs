@@ -23,6 +23,8 @@ pub(super) enum Entry {
     /// The user speaks, which starts a new turn.
     UserMessage,
     AssistantMessage(String),
+    /// The user has stopped the agent, perhaps while a call was running.
+    Interruption,
     Call(ToolCall),
     Result(ToolResult),
     /// A harness's notice that a command in the background has ended.
@@ -72,6 +74,8 @@ pub(super) struct ToolResult {
     pub is_too_deep: bool,
     /// Whether it is only a notice of a command's exit code, without the output.
     pub lacks_output: bool,
+    /// Whether Codex says that a script has completed. A script has no exit code.
+    pub ends_script: bool,
     pub read_pieces: ReadPieces,
 }
 
@@ -107,6 +111,11 @@ impl ToolResult {
         } else {
             failure::outcome_of_unflagged_result(&self.text)
         }
+    }
+
+    /// Claude Code uses these words for a declined prompt, and also for a running call that the user has stopped.
+    pub(super) fn is_declined_by_user(&self) -> bool {
+        self.is_error && self.text.starts_with("The user doesn't want to proceed with this tool use")
     }
 
     /// Whether a command was killed. The text need not say so, because a client's header is not part of it.

@@ -70,6 +70,7 @@ pub(super) fn without_codex_header(output: &Value) -> Option<Value> {
     let mut unframed = command_output(if content == json!([]) { Value::Null } else { content }, exit_code);
     unframed["metadata"]["duration_seconds"] = seconds?.into();
     unframed["isError"] = has_failed.into();
+    unframed["endsScript"] = header.starts_with("Script completed").into();
     Some(unframed)
 }
 

@@ -127,5 +127,5 @@ fn the_prompt_to_quit_does_not_claim_that_the_place_is_lost() {
 
     press_unchecked(&mut app, "q");
 
-    assert_eq!(app.status_message().map(|message| message.text()), Some("Press q again to quit."));
+    assert_eq!(app.status_message().unwrap().text(), "Press q again to quit.");
 }

@@ -8,7 +8,9 @@
 //! Uploading...                           the printed text
 //! ```
 
-use std::sync::OnceLock;
+use std::sync::{LazyLock, OnceLock};
+
+use regex::Regex;
 
 use crate::evidence::words;
 use crate::import::failure::network_or_http_error_in;
@@ -139,8 +141,6 @@ impl<'a> ShellOutput<'a> {
 
     /// Whether a command that is still running has already printed a timeout or the like.
     pub(in crate::import) fn has_printed_ambiguous_error(self) -> bool {
-        let is_notice =
-            |line: &str| line.starts_with("<command ") || RUNNING_NOTICES.iter().any(|(it, _)| line.contains(it));
         let printed: Vec<&str> = self.printed_text().lines().filter(|line| !is_notice(line)).collect();
         network_or_http_error_in(&printed.join("\n")).is_some_and(CallOutcome::is_ambiguous)
     }
@@ -155,6 +155,23 @@ impl<'a> ShellOutput<'a> {
             None => matches!(line.trim(), "Killed" | "Terminated"),
         })
     }
+}
+
+/// What a command in the background has printed, given the result of a look at it. This removes the words of the
+/// harness, such as the tags of a poll, the line numbers of `Read`, and the timeout of a `tail -f`.
+pub(in crate::import) fn output_in_look(result: &str) -> String {
+    static HARNESS_WORDS: LazyLock<Regex> = LazyLock::new(|| {
+        let fields = r"^\s*<(?:retrieval_status|task_id|task_type|status|exit_code|timestamp)>[^<\n]*</\w+>";
+        let own_timeout = r"\Atimed out: |\ACommand timed out after .*";
+        Regex::new(&format!(r"(?m){fields}|{own_timeout}|</?(?:output|stdout|stderr)>|^ *\d*→|^ *\d+\t"))
+            .expect("a valid pattern")
+    });
+    let lines: Vec<&str> = result.lines().filter(|line| !is_notice(line)).collect();
+    HARNESS_WORDS.replace_all(&lines.join("\n"), "").into_owned()
+}
+
+fn is_notice(line: &str) -> bool {
+    line.starts_with("<command ") || RUNNING_NOTICES.iter().any(|(notice, _)| line.contains(notice))
 }
 
 fn first_line(text: &str) -> &str {

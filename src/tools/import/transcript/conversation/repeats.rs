@@ -17,7 +17,7 @@ use super::changes::Changes;
 use crate::evidence::Fingerprint;
 use crate::evidence::access::{self, Access};
 use crate::import::failure::ResultConfirmation;
-use crate::import::task::{CallOutcome, TimedOutcome};
+use crate::import::task::CallOutcome;
 
 pub(super) fn doubt_outcomes_of_repeated_writes(writes: &mut [Write], changes: &Changes) {
     revise_repeated_failures(writes, changes);
@@ -41,7 +41,7 @@ fn revise_repeated_failures(writes: &mut [Write], changes: &Changes) {
         // An unexplained error of the repeat is just as doubtful as that of the first call.
         for index in [earlier, later] {
             if writes[index].call.outcome() == Some(CallOutcome::UnexplainedError) {
-                revise(&mut writes[index], CallOutcome::AmbiguousError);
+                writes[index].revise(CallOutcome::AmbiguousError);
             }
         }
     }
@@ -62,7 +62,7 @@ fn revise_calls_that_later_succeed(writes: &mut [Write], changes: &Changes) {
         if let Some(repeat) = next_success
             && let Some(outcome) = revised_outcome(write, &writes[repeat], changes)
         {
-            revise(&mut writes[index], outcome);
+            writes[index].revise(outcome);
         }
     }
 }
@@ -82,12 +82,6 @@ fn revised_outcome(first: &Write, repeat: &Write, changes: &Changes) -> Option<C
         outcome if outcome.is_success() => revised_success(first, repeat, changes),
         _ => None,
     }
-}
-
-fn revise(write: &mut Write, outcome: CallOutcome) {
-    write.call.end = write.call.end.map(|end| TimedOutcome { outcome, ..end });
-    // `response` describes a success, which this call no longer counts as.
-    write.call.response = None;
 }
 
 /// The outcome that replaces the success of `first`. `None` if it remains a success.
