@@ -4,6 +4,7 @@
 //! reading at a module's file in `unix`.
 //!
 //! - [`input`]: keys, clicks and pasted text.
+//! - [`stdin`]: whether standard input can be read.
 //! - [`terminal`]: terminal size, output and modes.
 //! - [`signals`]: Ctrl-C, termination and job control.
 //! - [`process`]: shell commands, and child processes that are stopped together with their descendants.
@@ -20,9 +21,9 @@ mod unix;
 mod windows;
 
 #[cfg(unix)]
-pub use unix::{decode::decode_input, files, ipc, net, process, signals, terminal};
+pub use unix::{decode::decode_input, files, ipc, net, process, signals, stdin, terminal};
 #[cfg(windows)]
-pub use windows::{files, ipc, net, process, signals, terminal};
+pub use windows::{files, ipc, net, process, signals, stdin, terminal};
 
 /// The POSIX number of `SIGHUP`. On every system, a closed terminal gives exit status 128 plus this number.
 pub const SIGHUP: i32 = 1;

@@ -8,4 +8,5 @@ pub mod net;
 pub mod process;
 mod replies;
 pub mod signals;
+pub mod stdin;
 pub mod terminal;

@@ -5,4 +5,5 @@ pub mod ipc;
 pub mod net;
 pub mod process;
 pub mod signals;
+pub mod stdin;
 pub mod terminal;

@@ -1,6 +1,7 @@
 //! The real guard, between a client and a server that the tests play.
 
 mod all_tools;
+mod broadcasts;
 mod cancellations;
 mod copies;
 mod directories;

@@ -31,7 +31,7 @@ mod tasks;
 
 use std::collections::VecDeque;
 
-use self::admission::AdmissionStep;
+use self::admission::{AdmissionStep, ParallelCalls};
 use self::binding::{CallBinding, RequestRole};
 use self::delivery::EndedRequest;
 pub(super) use self::interface::{
@@ -97,6 +97,7 @@ impl<Message: Clone> Coordinator<Message> {
             client_deadline,
             is_deadline_handled: false,
             binding: None,
+            parallel_calls: ParallelCalls::default(),
         };
         self.advance(store, pending, now)
     }
@@ -127,9 +128,11 @@ impl<Message: Clone> Coordinator<Message> {
         }
 
         let settings = self.settings;
+        let mut parallel_calls = std::mem::take(&mut pending.parallel_calls);
         let committed = self.transaction(store, Durability::SurvivesPowerLoss, |journal| {
-            admission::next_step(journal, &pending, settings, now)
+            admission::next_step(journal, &pending, &mut parallel_calls, settings, now)
         });
+        pending.parallel_calls = parallel_calls;
         let step = match committed {
             Ok(step) => step,
             // The journal has failed. A request that waits for a call can still get its response, so it keeps waiting.
@@ -213,6 +216,8 @@ struct PendingRequest<Message> {
     is_deadline_handled: bool,
     /// The call that the request waits for. This is `None` until the request is sent or joins a call.
     binding: Option<CallBinding>,
+    /// The calls to other servers that the client made at the same moment.
+    parallel_calls: ParallelCalls,
 }
 
 impl<Message> PendingRequest<Message> {

@@ -57,7 +57,8 @@ pub struct Options {
     pub(super) read_tools: Vec<String>,
     /// Withhold possible retries until a person has checked
     ///
-    /// Also treats every error and every stopped call as an unknown outcome.
+    /// Also treats every error and every stopped call as an unknown outcome. A repeat on another server needs no
+    /// person, and gets only one warning. After an unknown outcome, that warning lasts until a different call is made.
     #[arg(long)]
     pub(super) strict: bool,
     /// MCP server to start, with its arguments

@@ -51,6 +51,9 @@ use super::tools::ToolCatalog;
 const OPEN_CALLS_MAX: usize = 256;
 /// Several guard processes can share the journal. This is how often a waiting request looks there for their changes.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// How long a client that keeps writing can put off the decision on the waiting requests. The time is counted in those
+/// intervals, so that a pause of the whole process does not use it up.
+const POSTPONEMENT_MAX: Duration = Duration::from_secs(1);
 /// How often the journal is checked for a call that a person has stopped through another guard, for the outcome of a
 /// call that the user is being asked about, and for the need to purge it.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
@@ -87,6 +90,7 @@ pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize, clock: &'s
         is_client_open: true,
         is_server_output_open: true,
         is_idle: false,
+        is_decision_due: false,
     };
     if let Err(error) = proxy.journal.purge_expired() {
         log_problem(&format!("writes will be refused: {}: {error}", printable_path(journal)));
@@ -96,6 +100,7 @@ pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize, clock: &'s
     Ok(proxy.shut_down())
 }
 
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 struct Proxy<'a> {
     options: &'a Options,
     settings: Settings,
@@ -108,6 +113,8 @@ struct Proxy<'a> {
     is_server_output_open: bool,
     /// Whether the latest wait brought no message, which means that all messages so far have been handled.
     is_idle: bool,
+    /// Whether the waiting requests need a new decision, because time has passed or a send has ended.
+    is_decision_due: bool,
     /// The guard's own requests have ids that consist of this prefix and `id_count`.
     id_prefix: String,
     id_count: u64,
@@ -173,6 +180,7 @@ impl Proxy<'_> {
     fn relay_while(&mut self, timeout: Duration, condition: impl Fn(&mut Self) -> bool) {
         let started = Instant::now();
         let [mut polled_at, mut journal_checked_at] = [started; 2];
+        let mut postponement = Duration::ZERO;
         self.is_idle = false;
         while self.is_server_output_open && condition(self) && started.elapsed() < self.clock.timeout(timeout) {
             let event = self.transport.receive(POLL_INTERVAL);
@@ -189,11 +197,22 @@ impl Proxy<'_> {
                 Some(Event::ClientLine { .. }) | None => {}
             }
 
-            // Both steps may send a waiting request, which a server that has closed its output could not answer.
-            if self.is_server_output_open && polled_at.elapsed() >= POLL_INTERVAL {
-                self.end_discovery_if_timed_out();
-                self.reconsider_waiting_requests();
+            if polled_at.elapsed() >= POLL_INTERVAL {
+                self.is_decision_due = true;
+                postponement += POLL_INTERVAL;
                 polled_at = Instant::now();
+            }
+            // A decision may send a waiting request. So the session must still be open, and the client's queued
+            // messages come first, because they may cancel that request.
+            if self.is_decision_due && self.is_server_output_open && condition(self) {
+                // Take the time first, so that a wait which ends during a pause after the check is not yet over.
+                let now = self.clock.now();
+                let has_backlog = self.is_client_open && self.transport.has_client_backlog();
+                if !has_backlog || postponement > self.clock.timeout(POSTPONEMENT_MAX) {
+                    self.reconsider_waiting_requests(now);
+                    self.end_discovery_if_timed_out();
+                    postponement = Duration::ZERO;
+                }
             }
             if journal_checked_at.elapsed() >= CHECK_INTERVAL {
                 // A person may have stopped a call through another guard process. The journal records the stop, but
@@ -235,8 +254,9 @@ impl Proxy<'_> {
         self.perform(action);
     }
 
-    fn reconsider_waiting_requests(&mut self) {
-        let actions = self.coordinator.reconsider_waiting_requests(&mut self.journal, self.clock.now());
+    fn reconsider_waiting_requests(&mut self, now: Timestamp) {
+        self.is_decision_due = false;
+        let actions = self.coordinator.reconsider_waiting_requests(&mut self.journal, now);
         self.perform(actions);
     }
 

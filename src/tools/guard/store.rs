@@ -129,13 +129,17 @@ pub(super) trait JournalTable {
         // is set here. The same holds for a guard in which a copy was waiting.
         let has_lost_copy = record.waiting_copy_process.is_some_and(|process| !is_alive(process));
         let is_sender_alive = is_alive(record.sending_process);
+        let is_awaited_by_client = record.is_awaited_by_client(now, is_alive);
+        let may_client_have_missed_reply =
+            record.client_may_have_given_up || has_lost_copy || (record.has_open_request() && !is_awaited_by_client);
         record.client_may_have_given_up |= !is_sender_alive || has_lost_copy;
         EarlierCall {
             current_state: record.state_at(now, is_alive),
-            is_awaited_by_client: record.is_awaited_by_client(now, is_alive),
+            is_awaited_by_client,
             has_lost_its_request: record.has_lost_its_request(is_alive),
             is_on_other_server: false,
             is_sender_alive,
+            may_client_have_missed_reply,
             record,
         }
     }

@@ -110,8 +110,16 @@ impl Setup {
 
     /// Advances the clock. A message that no guard has handled yet may count as later, so call [`Guard::sync`] first.
     pub(crate) fn pass(&self, duration: Duration) {
+        self.pause_guards_for(duration, || ());
+    }
+
+    /// Advances the clock. Until `meanwhile` has returned, each guard is stuck as soon as it reads that clock.
+    pub(crate) fn pause_guards_for(&self, duration: Duration, meanwhile: impl FnOnce()) {
         let micros = i64::try_from(duration.as_micros()).unwrap();
-        self.clock.as_ref().unwrap().update(|time| time + micros);
+        self.clock.as_ref().unwrap().update(|time| {
+            meanwhile();
+            time + micros
+        });
     }
 
     pub(crate) fn set_time(&self, unix_micros: i64) {

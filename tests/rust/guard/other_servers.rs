@@ -1,8 +1,6 @@
 //! A client may fail over to another server. A release may also change the server's command, which makes it another
 //! server in the journal.
 
-use std::time::Duration;
-
 use serde_json::json;
 
 use super::harness::{Guard, ONCE, REPEATED, Setup, assert_error, assert_replay, failure, mail, success};
@@ -116,7 +114,7 @@ fn under_strict_no_other_call_of_another_server_holds_anything_back() {
     }
 }
 
-const HIDDEN_CAUSE: &str = "Error executing tool send";
+pub(super) const HIDDEN_CAUSE: &str = "Error executing tool send";
 const VAGUE: &str = "Error: Function failed.";
 
 /// How the call `send` with the text "hi" ends on the first server.
@@ -297,111 +295,4 @@ fn a_safety_option_lets_a_seen_success_be_repeated_on_another_server() {
 
         assert!(setup.start_server("second", options).forwards("send", &mail("hi")), "{options:?}");
     }
-}
-
-const WAIT_FOR_FAILOVER: Duration = Duration::from_secs(1);
-
-/// The client has made the same call to two servers, and the journal shows that it still waits for the first.
-struct Overlap {
-    first: Guard,
-    first_id: u64,
-    first_request: serde_json::Value,
-    second: Guard,
-    second_id: u64,
-    setup: Setup,
-}
-
-impl Overlap {
-    /// Asserts that the second call waits, and that other messages pass it.
-    fn new(options: &[&str]) -> Self {
-        let setup = Setup::new();
-        let mut first = setup.start(options);
-        let mut second = setup.start_server("second", options);
-        let (first_id, first_request) = first.forwarded("send", &mail("hi"));
-        let second_id = second.call("send", &mail("hi"));
-        second.assert_quiet();
-        Self { first, first_id, first_request, second, second_id, setup }
-    }
-
-    #[track_caller]
-    fn assert_second_call_is_sent(&self) {
-        let request = self.second.server_receives();
-        self.second.respond(&request, &success("sent twice on purpose"));
-        assert_eq!(self.second.result_of(self.second_id), success("sent twice on purpose"));
-    }
-}
-
-#[test]
-fn a_failover_that_overtakes_its_cancellation_gets_one_warning() {
-    for options in [&[][..], SAFETY_OPTIONS[0], SAFETY_OPTIONS[1]] {
-        let mut overlap = Overlap::new(options);
-
-        overlap.first.cancel(overlap.first_id);
-
-        assert_error(&overlap.second.result_of(overlap.second_id), &["a server with another command", ONCE]);
-        overlap.second.assert_quiet();
-        assert!(overlap.second.forwards("send", &mail("hi")), "{options:?}");
-    }
-}
-
-#[test]
-fn a_parallel_call_is_sent_once_the_first_has_ended() {
-    for result in [success("sent"), failure("disk full"), failure(HIDDEN_CAUSE)] {
-        let overlap = Overlap::new(&[]);
-
-        overlap.first.respond(&overlap.first_request, &result);
-
-        overlap.assert_second_call_is_sent();
-    }
-}
-
-#[test]
-fn a_parallel_call_is_sent_after_a_second_at_the_latest() {
-    for options in [&[][..], SAFETY_OPTIONS[0], SAFETY_OPTIONS[1]] {
-        let overlap = Overlap::new(options);
-
-        overlap.setup.pass(WAIT_FOR_FAILOVER);
-
-        overlap.assert_second_call_is_sent();
-    }
-}
-
-#[test]
-fn a_waiting_call_delays_no_other_write_and_leaves_the_journal_unlocked() {
-    let mut overlap = Overlap::new(&[]);
-
-    overlap.second.completes("send", &mail("another text"), &success("sent"));
-    overlap.first.completes("order", &mail("hi"), &success("ordered"));
-}
-
-#[test]
-fn a_call_that_is_cancelled_while_it_waits_is_never_sent() {
-    let mut overlap = Overlap::new(&[]);
-
-    overlap.second.cancel(overlap.second_id);
-    overlap.second.sync();
-    // A later call waits too, so its arrival at the server shows that the guard has decided again.
-    let later_id = overlap.second.call("send", &mail("hi"));
-    overlap.second.sync();
-    overlap.setup.pass(WAIT_FOR_FAILOVER);
-
-    overlap.second.respond(&overlap.second.server_receives(), &success("sent"));
-    assert_eq!(overlap.second.result_of(later_id), success("sent"));
-    overlap.second.assert_quiet();
-}
-
-#[test]
-fn a_call_whose_client_leaves_while_it_waits_is_never_sent() {
-    let overlap = Overlap::new(&[]);
-
-    assert_eq!(overlap.second.close(), Some(0));
-}
-
-#[test]
-fn a_tool_whose_name_reads_does_not_wait_for_another_server() {
-    let setup = Setup::new();
-    let mut first = setup.start(&[]);
-    first.forwarded("get_job", &mail("hi"));
-
-    setup.start_server("second", &[]).completes("get_job", &mail("hi"), &success("running"));
 }

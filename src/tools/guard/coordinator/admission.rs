@@ -22,7 +22,9 @@
 
 mod new_write;
 mod obstacles;
+mod parallel_calls;
 
+pub(super) use self::parallel_calls::ParallelCalls;
 use super::{CallBinding, ClientLearns, PendingRequest, ReplyContent, RequestRole, Settings};
 use crate::guard::decision::{Decision, DecisionInput, EarlierCall, ReplayForm, ResultSharing};
 use crate::guard::error::JournalError;
@@ -45,6 +47,7 @@ pub(super) enum AdmissionStep {
 pub(super) fn next_step<Message>(
     journal: &mut dyn JournalTable,
     request: &PendingRequest<Message>,
+    parallel_calls: &mut ParallelCalls,
     settings: Settings,
     now: Timestamp,
 ) -> Result<AdmissionStep> {
@@ -60,7 +63,7 @@ pub(super) fn next_step<Message>(
         }
     }
 
-    let step = admission.decide_and_save()?;
+    let step = admission.decide_and_save(parallel_calls)?;
     let is_turned_down = matches!(
         step,
         AdmissionStep::Reply(ReplyContent::RefusedUntilResolved(_) | ReplyContent::WithheldWithWarning(_), _)
@@ -131,8 +134,10 @@ struct Admission<'a, Message> {
 }
 
 impl<Message> Admission<'_, Message> {
-    fn decide_and_save(&mut self) -> Result<AdmissionStep> {
+    fn decide_and_save(&mut self, parallel_calls: &mut ParallelCalls) -> Result<AdmissionStep> {
         let earlier_calls = self.journal.calls_affecting(&self.decision_input(), self.now)?;
+        parallel_calls.add_from(&self.decision_input(), &earlier_calls);
+        let earlier_calls = parallel_calls.remove_answered(self.journal, earlier_calls)?;
         let find = |id| find_call(&earlier_calls, id);
         let step = match self.decision_input().decide(&earlier_calls) {
             Decision::Wait => Ok(AdmissionStep::Wait),

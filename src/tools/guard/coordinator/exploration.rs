@@ -265,6 +265,16 @@ fn guards_for_two_servers_share_only_warnings() {
 }
 
 #[test]
+fn a_broadcast_is_sent_after_any_reply_and_an_immediate_failover_is_warned() {
+    let setup = Setup { has_two_servers: true, has_simultaneous_requests: true, ..DEFAULT };
+    assert_two_guards_keep_promises(setup);
+    for variant in [STRICT, Setup { timeout_response: ResponseKind::HiddenCause, ..DEFAULT }] {
+        let variant = Setup { has_two_servers: true, has_simultaneous_requests: true, ..variant };
+        assert_explored(Setup { requests_max: 2, guard_count: 2, ..variant });
+    }
+}
+
+#[test]
 fn an_unclear_error_costs_another_server_a_warning_only_if_it_was_missed_or_its_guard_has_exited() {
     let setup = Setup { has_two_servers: true, ..DEFAULT };
     assert_two_guards_keep_promises(Setup { timeout_response: ResponseKind::HiddenCause, ..setup });

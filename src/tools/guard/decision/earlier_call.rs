@@ -26,9 +26,16 @@ pub(in crate::guard) struct EarlierCall {
     pub(in crate::guard) is_on_other_server: bool,
     /// Whether the guard that sent the call still runs.
     pub(in crate::guard) is_sender_alive: bool,
+    /// Whether a client has given up, or has lost its guard, before its reply. Unlike `record.client_may_have_given_up`,
+    /// this stays false if the guard exits after it has replied.
+    pub(in crate::guard) may_client_have_missed_reply: bool,
 }
 
 impl EarlierCall {
+    pub(in crate::guard) const fn has_ended(&self) -> bool {
+        !matches!(self.current_state, State::Running | State::BackgroundTask)
+    }
+
     /// Whether the server is working on the call, either before its response or in a background task.
     pub(super) fn is_running_or_has_active_task(&self, now: Timestamp) -> bool {
         match self.current_state {

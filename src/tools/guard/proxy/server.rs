@@ -59,7 +59,7 @@ impl Proxy<'_> {
         // A send also has one of the guard's ids, so sends must be checked first.
         if let Some(send) = self.open_sends.remove(response.id()) {
             self.finish_send(&send, &response);
-            self.reconsider_waiting_requests();
+            self.is_decision_due = true;
         } else if self.is_guard_request_id(response.id()) {
             // Besides sends, the guard makes its own `tools/list` requests.
             self.continue_discovery(&response);
@@ -144,7 +144,7 @@ impl Proxy<'_> {
     pub(super) fn end_guard_request_unread(&mut self, id: &Value, problem: &str) {
         if let Some(send) = self.open_sends.remove(id) {
             self.abandon_send(&send, Some(problem));
-            self.reconsider_waiting_requests();
+            self.is_decision_due = true;
         } else if self.tool_discovery.awaits(id) {
             self.end_discovery();
         }

@@ -20,6 +20,8 @@ use std::sync::mpsc::{Receiver, SendError, Sender, SyncSender, channel, sync_cha
 use std::thread::{self, Builder};
 use std::time::{Duration, Instant};
 
+use retryscope_platform::stdin;
+
 use crate::guard::clock::Clock;
 use crate::guard::record::Timestamp;
 use crate::mcp::pipes::{Line, read_line};
@@ -69,6 +71,8 @@ pub(super) struct Transport {
     server_input: Option<Sender<String>>,
     /// The bytes that the server has yet to read.
     unread_bytes: Arc<AtomicUsize>,
+    /// How many of the client's messages [`read_client`] has begun to read, and the event loop has yet to receive.
+    client_backlog: Arc<AtomicUsize>,
 }
 
 impl Transport {
@@ -81,19 +85,32 @@ impl Transport {
         let (client_events, events) = sync_channel(QUEUE_MAX);
         let (server_input, lines) = channel();
         let unread_bytes = Arc::<AtomicUsize>::default();
+        let client_backlog = Arc::<AtomicUsize>::default();
 
         let server_events = client_events.clone();
         Builder::new().spawn(move || read_server(stdout, &server_events)).map_err(StartError::Pipes)?;
-        let unread = Arc::clone(&unread_bytes);
-        Builder::new().spawn(move || read_client(&client_events, &unread, clock)).map_err(StartError::Pipes)?;
+        let (unread, backlog) = (Arc::clone(&unread_bytes), Arc::clone(&client_backlog));
+        Builder::new()
+            .spawn(move || read_client(&client_events, &unread, &backlog, clock))
+            .map_err(StartError::Pipes)?;
         let unread = Arc::clone(&unread_bytes);
         Builder::new().spawn(move || write_to_server(stdin, lines, &unread)).map_err(StartError::Pipes)?;
 
-        Ok(Self { process, events, server_input: Some(server_input), unread_bytes })
+        Ok(Self { process, events, server_input: Some(server_input), unread_bytes, client_backlog })
     }
 
     pub(super) fn receive(&self, timeout: Duration) -> Option<Event> {
-        self.events.recv_timeout(timeout).ok()
+        let event = self.events.recv_timeout(timeout).ok();
+        if matches!(event, Some(Event::ClientLine { .. })) {
+            self.client_backlog.fetch_sub(1, Ordering::SeqCst);
+        }
+        event
+    }
+
+    /// Whether the client has written a message, or has closed its output, and [`Self::receive`] has yet to return it.
+    pub(super) fn has_client_backlog(&self) -> bool {
+        // The reader counts a message before it takes it from the pipe, so the pipe must be checked first.
+        stdin::is_readable() || self.client_backlog.load(Ordering::SeqCst) > 0
     }
 
     /// Never blocks, because the server might not read until the guard has read its output.
@@ -152,12 +169,24 @@ pub(super) fn send_to_client(mut line: String) -> io::Result<()> {
 fn read_client(
     events: &SyncSender<Event>,
     unread_bytes: &AtomicUsize,
+    backlog: &AtomicUsize,
     clock: &dyn Clock,
 ) -> Result<(), SendError<Event>> {
     let mut input = BufReader::new(io::stdin());
-    while let Some(line) = read_line(&mut input, MESSAGE_BYTES_MAX) {
-        let is_blank = line.as_ref().is_ok_and(|text| text.trim().is_empty());
-        if !is_blank {
+    let mut is_next_counted = false;
+    loop {
+        if !is_next_counted {
+            stdin::wait_until_readable();
+            backlog.fetch_add(1, Ordering::SeqCst);
+        }
+        let Some(line) = read_line(&mut input, MESSAGE_BYTES_MAX) else { break };
+        // The count must not drop to zero while the buffer holds a further message.
+        is_next_counted = !input.buffer().is_empty();
+        backlog.fetch_add(is_next_counted.into(), Ordering::SeqCst);
+
+        if line.as_ref().is_ok_and(|text| text.trim().is_empty()) {
+            backlog.fetch_sub(1, Ordering::SeqCst);
+        } else {
             events.send(Event::ClientLine { line, arrived_at: clock.now() })?;
         }
         while unread_bytes.load(Ordering::Relaxed) > UNREAD_BYTES_MAX {

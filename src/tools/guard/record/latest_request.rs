@@ -40,7 +40,7 @@ impl Record {
         self.mark_result_unseen_by_client();
     }
 
-    pub(super) const fn has_open_request(&self) -> bool {
+    pub(in crate::guard) const fn has_open_request(&self) -> bool {
         matches!(self.latest_request_status, RequestStatus::Open { .. })
     }
 

@@ -42,6 +42,10 @@ pub(super) enum Defect {
     MissesOtherCalls,
     /// The guard looks only at the running and unknown calls of other servers.
     OverlooksEndedCallsOfOtherServers,
+    /// The guard takes every error on another server for one that never reached its client.
+    OverlooksRepliesOfOtherServers,
+    /// The guard takes a call that was given up on another server for one whose client got the reply.
+    OverlooksCancellationsOnOtherServers,
 }
 
 const LIGHT_ON: Event = Event::Request { guard: 0, arguments_index: 0 };
@@ -170,4 +174,14 @@ fn the_exploration_finds_a_guard_that_sends_a_failover_without_a_warning() {
     for start in [missed_success, unclear_error_and_release] {
         assert_found(Defect::OverlooksEndedCallsOfOtherServers, setup, &start, "a failover was sent");
     }
+}
+
+#[test]
+fn the_exploration_finds_a_guard_that_confuses_a_broadcast_with_a_failover() {
+    let setup =
+        Setup { requests_max: 2, guard_count: 2, has_two_servers: true, has_simultaneous_requests: true, ..DEFAULT };
+    let start = [LIGHT_ON, Event::Request { guard: 1, arguments_index: 0 }];
+
+    assert_found(Defect::OverlooksRepliesOfOtherServers, setup, &start, "a broadcast was withheld");
+    assert_found(Defect::OverlooksCancellationsOnOtherServers, setup, &start, "another server's unknown operation");
 }

@@ -73,7 +73,13 @@ impl JournalTable for MemoryJournal {
                 && record.relevant_until() > request.arrived_at;
             let is_found_by_identity = !is_on_other_server && (has_same_identity || may_reword_identity);
             if until > request.arrived_at || is_found_by_identity {
-                calls.push(EarlierCall { is_on_other_server, ..self.with_current_state(record.clone(), now) });
+                let mut call = EarlierCall { is_on_other_server, ..self.with_current_state(record.clone(), now) };
+                match self.defect {
+                    Some(Defect::OverlooksRepliesOfOtherServers) => call.may_client_have_missed_reply = true,
+                    Some(Defect::OverlooksCancellationsOnOtherServers) => call.may_client_have_missed_reply = false,
+                    _ => {}
+                }
+                calls.push(call);
             }
         }
         Ok(calls)

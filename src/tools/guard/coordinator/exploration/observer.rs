@@ -62,6 +62,9 @@ pub(super) struct Request {
     writes_already_outdated: WriteSet,
     /// The writes that were among [`Observer::missed_writes`] when the client made this request, or while it waited.
     missed_writes: WriteSet,
+    /// The writes on another server that were running and awaited when the client made this request at the same moment,
+    /// or that started while it waited.
+    parallel_writes: WriteSet,
     /// Whether the server has run the tool for this request, and not only looked up its key.
     has_executed: bool,
     /// What the client learned from this request's reply, or from the lack of one.
@@ -185,6 +188,11 @@ impl Observer {
 
     fn tool_reads(&self) -> bool {
         self.setup.tool_kind == ToolKind::Reads
+    }
+
+    /// Whether the request and this write on another server are one broadcast, whose client has missed no reply.
+    fn is_broadcast(request: &Request, write: usize) -> bool {
+        request.parallel_writes.contains(write) && !request.missed_writes.contains(write)
     }
 
     /// Whether one warning is too little for the repeat of this write on another server.

@@ -247,14 +247,14 @@ const TWO_SERVERS: Setup = Setup { requests_max: 2, has_two_servers: true, ..DEF
 /// The default withholds most from a tool that creates, so the other kinds need no exploration.
 fn assert_protects_no_less(protection: Protection) {
     let one_server = Setup { has_two_servers: false, ..TWO_SERVERS };
-    let mut situations = vec![TWO_SERVERS, one_server];
+    let mut situations = vec![TWO_SERVERS, one_server, Setup { has_simultaneous_requests: true, ..TWO_SERVERS }];
     if is_thorough() {
+        situations.push(Setup { has_simultaneous_requests: true, ..one_server });
         for setup in [TWO_SERVERS, one_server] {
             situations.extend([
                 Setup { requests_max: 3, ..setup },
                 Setup { has_two_directories: true, ..setup },
                 Setup { has_two_environments: true, ..setup },
-                Setup { has_simultaneous_requests: true, ..setup },
             ]);
         }
     }

@@ -57,6 +57,7 @@ pub(super) fn call_whose_client_lacks_outcome(current_state: State) -> EarlierCa
         has_lost_its_request: true,
         is_on_other_server: false,
         is_sender_alive: true,
+        may_client_have_missed_reply: true,
     }
 }
 

@@ -168,6 +168,7 @@ impl Observer {
                 request.known_when_made = ClientKnowledge::default();
                 request.writes_already_outdated = WriteSet::NONE;
                 request.missed_writes = WriteSet::NONE;
+                request.parallel_writes = WriteSet::NONE;
                 request.has_executed = false;
             }
         }

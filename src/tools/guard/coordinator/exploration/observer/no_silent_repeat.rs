@@ -19,7 +19,7 @@
 //! Code may retry without reading a warning. So in some cases, the repeat check also demands a different call since the
 //! write, unless the tool reads by name. An unknown write on another server demands a warning, and also a different
 //! call if that server may have been replaced. Any other write on another server demands one warning if the client has
-//! missed its result, or has read an unclear error from a guard that has since exited.
+//! missed its result, or has read an unclear error from a guard that has since exited. A broadcast demands nothing.
 
 use super::{Observer, PromiseResult, Request, RequestStatus, WriteSet};
 use crate::guard::record::Resolution;
@@ -36,6 +36,7 @@ impl Observer {
                 && self.has_arguments(write, request.arguments_index)
                 && !self.has_person_checked(write)
                 && self.writes[write].requests_received == 1
+                && !Self::is_broadcast(request, write)
         });
         let may_repeat_elsewhere = |write| {
             known.warned_with_same_arguments.contains(write)

@@ -127,14 +127,18 @@ impl Observer {
                 return Err("another server's call caused a refusal, or was quoted");
             }
 
-            // An unknown or resolved call, and any call under `--strict`, can cause more than this one warning.
+            let request = &self.requests[request_index];
             let writes = self.writes_of_call(blocking.earlier.record.id);
             let is_resolved = writes.any(|write| self.writes[write].resolution.is_some());
+            if !is_resolved && writes.all(|write| Self::is_broadcast(request, write)) {
+                return Err("a broadcast was withheld");
+            }
+
+            // An unknown or resolved call, and any call under `--strict`, can cause more than this one warning.
             let is_unknown = blocking.earlier.current_state == State::Unknown;
             if !is_on_other_server || is_unknown || is_resolved || self.setup.safety.is_strict {
                 continue;
             }
-            let request = &self.requests[request_index];
             if blocking.reason.withheld_until > WithheldUntil::ClientWarnedTwice
                 || !writes.any(|write| self.may_warn_about_failover(write, request))
             {

@@ -22,6 +22,8 @@ impl Observer {
         }
 
         let known_when_made = self.client_knowledge(guard);
+        let is_parallel = |write| self.setup.has_simultaneous_requests && !self.is_same_server(write, guard);
+        let parallel_writes = self.running_writes.filter(is_parallel);
         self.requests.push(Request {
             guard,
             arguments_index,
@@ -31,6 +33,7 @@ impl Observer {
             // These writes must not answer this request.
             writes_already_outdated: self.outdated_writes,
             missed_writes: self.missed_writes,
+            parallel_writes,
             has_executed: false,
             knowledge_gained: ClientKnowledge::default(),
         });

@@ -2,7 +2,7 @@
 //! the guard is judged, such as which writes are [outdated](crate::guard).
 
 use super::{Observer, Request, RequestStatus, Write, WriteSet};
-use crate::guard::record::CallId;
+use crate::guard::record::{CallId, SECOND};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(in super::super) enum ResponseKind {
@@ -71,6 +71,16 @@ impl Observer {
         };
         if self.requests.iter().enumerate().any(is_copy) {
             self.copied_writes.insert(new_write);
+        }
+
+        // A request for another server that is still waiting cannot be a retry of this write.
+        if self.setup.has_two_servers {
+            let made_at = self.requests[request].made_at;
+            for other in self.requests.iter_mut().filter(|other| other.guard != guard && !other.has_executed) {
+                if other.made_at < made_at + SECOND {
+                    other.parallel_writes.insert(new_write);
+                }
+            }
         }
 
         // Only the newest write is now up to date. It may undo the writes of other calls, and it replaces any earlier
