@@ -53,7 +53,7 @@ pub struct Identity {
     pub(super) is_unselected_update: bool,
 }
 
-/// The requests whose first and last write the lab tests. They are of one [kind](Identity::request_kind), and either
+/// The requests whose first and last write the lab tests, if the client has many. They are of one [kind](Identity::request_kind), and either
 /// all or none of them have an idempotency key, because a safe retry with a key says nothing about one without.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct TestGroup {

@@ -48,6 +48,7 @@ mod unrecognised_retries;
 mod advice;
 mod final_count;
 mod retries;
+mod surplus;
 mod writes;
 
 #[cfg(test)]
@@ -63,6 +64,7 @@ use self::effects::TaskResult;
 use self::interference::Interference;
 use self::retries::ChangedRetries;
 pub(crate) use self::retries::ChangedRetry;
+pub(crate) use self::surplus::{EffectsByEndpoint, Surplus};
 pub(crate) use self::unmatched::UnmatchedRetry;
 use self::unrecognised_retries::UnmatchedWrites;
 pub(crate) use self::unrecognised_retries::{InterveningEffect, UnmatchedWriteId};
@@ -254,7 +256,7 @@ impl Ledger {
         0..self.task_results.len()
     }
 
-    fn task_of(&self, call: CallId) -> TaskId {
+    pub(crate) fn task_of(&self, call: CallId) -> TaskId {
         self.tasks.calls[call].task
     }
 

@@ -210,6 +210,8 @@ fn a_repeated_id_under_an_unknown_name_fails_with_advice_that_works() {
         (["/events?batch=@", "", "{}"], "batch"),
         (["/events", "", "event=paid&dedup_token=7"], "dedup_token"),
         (["/events", "", r#"{"device":"@","txn_id":7}"#], "txn_id"),
+        (["/events", "", r#"{"details":{"requestId":1},"id":"@"}"#], "id"),
+        (["/events", "", r#"{"batch":"@","request_id":"order-1234"}"#], "request_id"),
         (["/events", "", r#"[{"properties":{"$insert_id":"@"}}]"#], "'properties.$insert_id'"),
     ] {
         let request = request.map(|part| part.replace('@', UUID));
@@ -222,6 +224,13 @@ fn a_repeated_id_under_an_unknown_name_fails_with_advice_that_works() {
         }
         assert_eq!(resend("keyed", Some(name.trim_matches('\'')), request).failure(None), None, "{name}");
     }
+}
+
+#[test]
+fn zero_or_an_empty_value_is_not_suggested_as_the_key() {
+    let body = r#"{"requestId":0,"txn_id":"","operation_id":"00000000-0000-0000-0000-000000000000"}"#;
+
+    assert_eq!(json!(resend("keyed", None, ["/events", "", body]))["repeatedIds"], json!([]));
 }
 
 #[test]

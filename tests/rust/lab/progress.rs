@@ -40,6 +40,7 @@ fn latest_progress() -> Option<String> {
         if line.starts_with("Running the client once more") {
             return Some("none".to_owned());
         }
-        Some(line.split_once(" of ")?.1.split_once(": ")?.1.to_owned())
+        let (number, run) = line.split_once(": ")?;
+        number.split(" of ").all(|part| part.parse::<u32>().is_ok()).then(|| run.to_owned())
     })
 }

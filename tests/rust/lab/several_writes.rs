@@ -1,6 +1,7 @@
 //! Clients that write more than once: which writes get the fault, and when an untested one fails the run.
 
 mod advice;
+mod causes;
 mod client;
 mod each_write;
 mod generated;
@@ -162,6 +163,10 @@ impl Report {
         self.result()["advice"]["fix"].as_str().unwrap_or_default()
     }
 
+    fn cause(&self) -> &str {
+        self.result()["advice"]["cause"].as_str().unwrap_or_default()
+    }
+
     fn advises_none(&self) -> bool {
         self.fix().contains(r#"--faults "none,"#) || self.fix().contains("include none")
     }
@@ -205,4 +210,15 @@ impl Report {
         self.assert_untested();
         assert!(self.advises_none(), "{}", self.text);
     }
+}
+
+/// The options between `start` and `end` in an advice, as a shell would split them.
+#[track_caller]
+fn options_between(advice: &str, start: &str, end: &str) -> Vec<String> {
+    let options = advice.split_once(start).and_then(|(_, rest)| rest.split(end).next());
+    let parts = options.unwrap_or_else(|| panic!("no options in: {advice}")).split('"').enumerate();
+    let words = |(index, part): (usize, &str)| -> Vec<String> {
+        if index % 2 == 1 { vec![part.to_owned()] } else { part.split_whitespace().map(str::to_owned).collect() }
+    };
+    parts.flat_map(words).collect()
 }

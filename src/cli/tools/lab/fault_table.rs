@@ -80,13 +80,15 @@ impl Runner<'_> {
             self.run_baseline(&setup, &with_fault)?;
         }
 
-        let mut runs = self.run_round(&with_fault)?;
-        if self.lab.engine.has_streamed_call() {
-            let second_round = self.options.early_reset_runs(setups);
-            if !second_round.is_empty() {
-                self.lab.engine.stop_streaming();
-                runs.extend(self.run_round(&second_round)?);
-            }
+        // The baseline normally shows whether a second round is due. Without one, the total grows after the first round.
+        let early_resets = self.options.early_reset_runs(setups);
+        let lab = self.lab;
+        let second_round = || if lab.engine.has_streamed_call() { &early_resets[..] } else { &[] };
+        let later_runs = self.run_count(second_round());
+        let mut runs = self.run_round(&with_fault, later_runs)?;
+        if !second_round().is_empty() {
+            self.lab.engine.stop_streaming();
+            runs.extend(self.run_round(&early_resets, 0)?);
         }
 
         if let Some((index, baseline)) = baseline_index.zip(self.baseline) {
@@ -96,7 +98,7 @@ impl Runner<'_> {
     }
 
     fn run_baseline(&mut self, setup: &Setup, later_rows: &[Setup]) -> Result<(), Stop> {
-        let baseline = self.run_client(setup, None, 1 + later_rows.len())?;
+        let baseline = self.run_client(setup, None, None)?;
         self.planned_runs = 1;
 
         if later_rows.iter().any(Setup::has_aimed_fault) {
@@ -109,9 +111,12 @@ impl Runner<'_> {
         Ok(())
     }
 
-    fn run_round(&mut self, setups: &[Setup]) -> Result<Vec<RunSummary>, Stop> {
-        let run_count = |runner: &Self, setup| runner.writes_under(setup).len().max(1);
-        let total = self.planned_runs + setups.iter().map(|setup| run_count(self, setup)).sum::<usize>();
+    fn run_count(&self, setups: &[Setup]) -> usize {
+        setups.iter().map(|setup| self.writes_under(setup).len().max(1)).sum()
+    }
+
+    fn run_round(&mut self, setups: &[Setup], later_runs: usize) -> Result<Vec<RunSummary>, Stop> {
+        let total = Some(self.planned_runs + self.run_count(setups) + later_runs);
 
         let mut results = Vec::new();
         for setup in setups {
@@ -120,7 +125,7 @@ impl Runner<'_> {
                 Some(result) => result,
                 None => self.run_client(setup, None, total)?,
             });
-            self.planned_runs += run_count(self, setup);
+            self.planned_runs += self.run_count(std::slice::from_ref(setup));
         }
         Ok(results)
     }
@@ -129,15 +134,17 @@ impl Runner<'_> {
         if setup.has_aimed_fault() { &self.writes } else { &[] }
     }
 
-    /// Prints the progress, as in `3 of 5: lost-ack on POST /payments`, and runs the client once.
-    fn run_client(&self, setup: &Setup, aim: Option<WriteRun<'_>>, total: usize) -> Result<RunSummary, Stop> {
+    /// Prints the progress, as in `3 of 5: lost-ack on POST /payments`, and runs the client once. The total is
+    /// unknown until the baseline has shown the client's writes.
+    fn run_client(&self, setup: &Setup, aim: Option<WriteRun<'_>>, total: Option<usize>) -> Result<RunSummary, Stop> {
         let Self { options, lab, signals, .. } = *self;
         let number = self.planned_runs + 1 + aim.map_or(0, |aim| aim.index);
         let write = aim.map_or_default(|aim| {
             let repeat = if aim.is_repeat { ", again, because it came at another position" } else { "" };
             format!(" on {}{repeat}", aim.write.name())
         });
-        _ = writeln!(stderr(), "{number} of {total}: {}{write}", setup.scenario.fault.name);
+        let total = total.map_or_default(|total| format!(" of {total}"));
+        _ = writeln!(stderr(), "{number}{total}: {}{write}", setup.scenario.fault.name);
 
         lab.engine.reset(Some(setup.clone()));
         if let Some(baseline) = &self.baseline {

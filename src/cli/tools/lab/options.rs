@@ -53,7 +53,7 @@ const ALL_FAULTS: &str = "all";
 pub struct LabOptions {
     /// Run the client under each listed fault, or "all"
     ///
-    /// Include "none". The lab then learns which requests write, and tests each kind of write in runs of its own.
+    /// Include "none". The lab then learns which requests write, and tests the writes in runs of their own.
     #[arg(long, value_name = "FAULT,...", value_delimiter = ',', conflicts_with = "fault", requires = "client")]
     #[arg(value_parser = PossibleValuesParser::new(faults::names().chain([ALL_FAULTS])))]
     #[arg(help_heading = MAIN)]

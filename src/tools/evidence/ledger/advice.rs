@@ -1,6 +1,8 @@
 //! Facts about a client's behaviour, from which the lab chooses the advice in its report. For example, if the client
 //! sent a second order under the key of its first, that explains why the second had no effect.
 
+use std::collections::HashSet;
+
 use super::Ledger;
 use crate::evidence::tasks::Task;
 
@@ -90,12 +92,22 @@ impl Ledger {
     }
 
     /// Whether the second call is the client's next step, and no repeat of the first. For example, `POST /orders`
-    /// follows a `PUT /customers/7` that has succeeded.
+    /// follows a `PUT /customers/7` that has succeeded, or a cancellation follows a payment that has failed.
     pub(crate) fn is_next_step(&self, calls: [usize; 2]) -> bool {
-        let [first, second] = calls.map(|call| &self.tasks.all[self.task_of(call)]);
-        first.client_saw_success()
-            && !second.began_while_other_task_awaited_retry
-            && !first.identity.has_route_or_fields_of(&second.identity)
+        let tasks = calls.map(|call| self.task_of(call));
+        let [first, second] = tasks.map(|task| &self.tasks.all[task]);
+        let follows_success = first.client_saw_success() && !second.began_while_other_task_awaited_retry;
+        let has_same_values = first.identity.outline.payload.is_some()
+            && first.identity.outline.payload == second.identity.outline.payload;
+        let is_unlike_retry = !has_same_values && !self.resembles_retry(tasks);
+        (follows_success || is_unlike_retry) && !first.identity.has_route_or_fields_of(&second.identity)
+    }
+
+    /// Whether each task that took effect or failed has an idempotency key of its own.
+    pub(crate) fn has_own_key_for_each_write(&self) -> bool {
+        let mut keys = HashSet::new();
+        let mut writes = self.task_indices().filter(|task| self.has_effect(*task) || self.failed_for_client(*task));
+        writes.all(|task| self.task_identity(task).key.is_some_and(|key| keys.insert(key)))
     }
 
     /// Whether two calls come from the same caller, judging by their credentials.

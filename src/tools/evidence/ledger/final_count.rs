@@ -46,7 +46,9 @@ impl Ledger {
         let mut uncounted_successes = self
             .deliveries
             .iter()
-            .filter(|delivery| delivery.is_success_without_sign_of_replay() && !self.has_effect(delivery.task));
+            .filter(|delivery| delivery.is_success_without_sign_of_replay() && !self.has_effect(delivery.task))
+            // A request that only prepares a write has left the count unchanged in the run without a fault too.
+            .filter(|success| !self.earlier_non_writes.uncounted_kinds.contains(&self.kind_of_call(success.call)));
 
         // If no task failed, nothing else would explain a low count, so any such success is enough.
         if self.has_success_for_every_task() {

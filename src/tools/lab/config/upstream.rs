@@ -82,7 +82,17 @@ impl Pattern {
 
     /// Whether it selects every request of its method, and so names no particular route.
     pub(crate) fn is_catch_all(&self) -> bool {
-        self.path == "/*" && self.body.bytes().all(|byte| byte == b'*')
+        self.path == "/*" && self.has_no_text()
+    }
+
+    /// Whether it selects every request of a pattern without text, such as `POST /orders/*/pay`.
+    pub(crate) fn covers(&self, method_and_path: &str) -> bool {
+        let Some((method, path)) = method_and_path.split_once(' ') else { return false };
+        self.has_no_text() && method.parse().is_ok_and(|method| self.matches_route(&method, path))
+    }
+
+    fn has_no_text(&self) -> bool {
+        self.body.bytes().all(|byte| byte == b'*')
     }
 
     /// Whether the pattern's text is in the body, or in the action that a header names for AWS or SOAP.

@@ -48,7 +48,36 @@ impl AtMostOnceViolation {
     }
 }
 
+/// With several writes, `--at-most-once` needs `--key` to tell the tasks apart.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum TaskNaming {
+    /// The client has one task, or the user has passed that option.
+    #[default]
+    NotNeeded,
+    /// Each write has an idempotency key of its own, under this name.
+    ByKey(String),
+    /// The user has to find a field.
+    Unknown,
+}
+
 impl EngineState {
+    /// What the client's whole job needs. A run with a fault may have shown only its start.
+    pub(super) fn task_naming(&self, options: &Options) -> TaskNaming {
+        if let Some(baseline) = &self.current_run.earlier_baseline {
+            return baseline.task_naming.clone();
+        }
+        let ledger = self.ledger();
+        let tasks = match ledger.expectation() {
+            Some(expectation) if !self.is_fault_free() => expectation.effects(),
+            _ => ledger.task_indices().filter(|task| ledger.has_effect(*task)).count(),
+        };
+        if tasks <= 1 || options.key.is_some() {
+            return TaskNaming::NotNeeded;
+        }
+        let name = self.current_run.key_places.only_name().filter(|_| ledger.has_own_key_for_each_write());
+        name.map_or(TaskNaming::Unknown, |name| TaskNaming::ByKey(name.to_owned()))
+    }
+
     /// Why `--at-most-once` fails the run. `None` if the run passes, or already fails for another reason.
     pub(super) fn at_most_once_violation(
         &self,

@@ -153,7 +153,7 @@ impl Call {
 fn identify(route: &str, request: KeySources<'_>, sent_key: Option<&str>, operation_id: Option<&str>) -> Identity {
     Identity::new_at(&normalized_route(route, sent_key), request.payload, now_unix_s())
         // Only AWS and SOAP need this. For other protocols, `Identity` finds the procedure in the payload.
-        .with_action(procedure::aws_or_soap_action(request))
+        .with_action(procedure::aws_or_soap_action(request).as_deref())
         .with_credentials(&header_pairs(request.headers).collect::<Vec<_>>())
         .with_key(sent_key)
         .with_operation_id(operation_id)

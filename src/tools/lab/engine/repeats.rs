@@ -15,7 +15,7 @@ use retryscope_core::sim::live::{Entry, LiveSimulator};
 use retryscope_core::trace::Verdict;
 
 use super::call_index;
-use crate::evidence::{Assessment, ChangedRetry, Doubt, Ledger, OperationIdComparison};
+use crate::evidence::{Assessment, ChangedRetry, Doubt, EffectsByEndpoint, Ledger, OperationIdComparison, Surplus};
 
 /// Two effects of one task that come from separate deliveries.
 #[derive(Clone, Debug)]
@@ -54,10 +54,17 @@ pub(super) struct Repeats {
     pub calls: BTreeSet<usize>,
     /// The pair by which the report explains a duplicate, or a possible one if the verdict is unknown.
     pub example: Option<RepeatedEffect>,
+    /// The write behind a duplicate, if it is not the one that got the fault.
+    pub surplus: Option<Surplus>,
 }
 
 impl Repeats {
-    pub(super) fn find(ledger: &Ledger, assessment: &Assessment, simulator: &LiveSimulator) -> Self {
+    pub(super) fn find(
+        ledger: &Ledger,
+        assessment: &Assessment,
+        simulator: &LiveSimulator,
+        fault_free: Option<&EffectsByEndpoint>,
+    ) -> Self {
         let suspected_retries = ledger.changed_retries();
         match assessment.verdict {
             Some(Verdict::Duplicate) => {
@@ -67,24 +74,31 @@ impl Repeats {
                     // Every suspect may be a task that the client intended.
                     Vec::new()
                 };
-                Self::of_duplicate(&confirmed_retries, ledger, simulator)
+                Self::of_duplicate(&confirmed_retries, ledger, simulator, fault_free)
             }
             // The verdict is unknown, because a request may be either a retry or a new task. A warning already says so,
             // and the report need not list that request again.
             None if assessment.doubts.contains(&Doubt::PossibleRetry) => {
                 let suspected_retries: Vec<_> = suspected_retries.collect();
                 let with_both_effects = suspected_retries.iter().find(|retry| retry.have_both_taken_effect);
-                let pair = with_both_effects.and_then(|retry| effects_of(*retry, simulator));
+                let pair =
+                    with_both_effects.and_then(|retry| effects_of([retry.first_call, retry.retry_call], simulator));
                 Self {
                     calls: suspected_retries.iter().map(|retry| retry.retry_call).collect(),
                     example: pair.map(|pair| RepeatedEffect::new(pair, ledger)),
+                    surplus: None,
                 }
             }
             None | Some(Verdict::ExactlyOnce | Verdict::Missing) => Self::default(),
         }
     }
 
-    fn of_duplicate(confirmed_retries: &[ChangedRetry], ledger: &Ledger, simulator: &LiveSimulator) -> Self {
+    fn of_duplicate(
+        confirmed_retries: &[ChangedRetry],
+        ledger: &Ledger,
+        simulator: &LiveSimulator,
+        fault_free: Option<&EffectsByEndpoint>,
+    ) -> Self {
         let pairs_in_trace = repeats_in_trace(simulator);
         let mut calls: BTreeSet<usize> = confirmed_retries.iter().map(|retry| retry.retry_call).collect();
         // The simulator numbers its calls from 1, which `call_index` converts.
@@ -93,9 +107,18 @@ impl Repeats {
         // Prefer a confirmed retry as the example, because the simulator can pair the wrong calls. Suppose that the
         // user expects two effects, and the client sends order A, order B, and A again with a new ID. The simulator
         // assigns any surplus effect to the latest task, so it shows that retry as a duplicate of B.
-        let confirmed_pair = confirmed_retries.first().and_then(|retry| effects_of(*retry, simulator));
-        let pair = confirmed_pair.or(pairs_in_trace.first().copied());
-        Self { calls, example: pair.map(|pair| RepeatedEffect::new(pair, ledger)) }
+        let confirmed_calls = confirmed_retries.first().map(|retry| [retry.first_call, retry.retry_call]);
+        let surplus = if confirmed_calls.is_none() { ledger.surplus_beside_fault(fault_free) } else { None };
+        let known_calls = match surplus {
+            Some(Surplus::RepeatedWrite(calls)) => Some(calls),
+            Some(Surplus::AddedWrite(_)) | None => confirmed_calls,
+        };
+        // The report names the write that got the fault, so a pair of that write comes before any other.
+        let is_faulted = |entry: &&Entry| ledger.was_faulted(ledger.task_of(call_index(entry.call)));
+        let faulted_pair = pairs_in_trace.iter().find(|pair| pair.iter().all(is_faulted));
+        let likeliest_pair = faulted_pair.or(pairs_in_trace.first()).copied();
+        let pair = known_calls.and_then(|calls| effects_of(calls, simulator)).or(likeliest_pair);
+        Self { calls, example: pair.map(|pair| RepeatedEffect::new(pair, ledger)), surplus }
     }
 }
 
@@ -121,8 +144,8 @@ pub(super) fn was_redelivered(simulator: &LiveSimulator, call: u32) -> bool {
     fault.is_some_and(|fault| matches!(fault.request, RequestDelivery::Copied { .. } | RequestDelivery::Leased { .. }))
 }
 
-fn effects_of(retry: ChangedRetry, simulator: &LiveSimulator) -> Option<[&Entry; 2]> {
-    let first = simulator.charges().iter().find(|entry| call_index(entry.call) == retry.first_call)?;
-    let second = simulator.charges().iter().find(|entry| call_index(entry.call) == retry.retry_call)?;
-    Some([first, second])
+/// The first effect of each call.
+fn effects_of(calls: [usize; 2], simulator: &LiveSimulator) -> Option<[&Entry; 2]> {
+    let [first, second] = calls.map(|call| simulator.charges().iter().find(|entry| call_index(entry.call) == call));
+    Some([first?, second?])
 }

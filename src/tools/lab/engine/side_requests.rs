@@ -20,6 +20,8 @@ pub(crate) struct SideRequests {
     pub routes: Vec<String>,
     /// Whether the lab took all routes for writes, because it has neither a count nor `--match`.
     pub are_taken_for_effects: bool,
+    /// Whether the run without a fault met `--expect` with these routes, so that the user counts them as effects too.
+    pub are_confirmed: bool,
     /// Whether a failure of this run may be due to a side request.
     pub may_spoil_run: bool,
     /// Whether the requests that look like defective retries may all be side requests.
@@ -48,11 +50,17 @@ impl EngineState {
         let has_rival =
             run.earlier_baseline.iter().flat_map(|it| &it.writes).any(|it| it.evidence == WriteEvidence::Rival);
         let is_aimed_at_guess = self.aimed_write().is_some_and(|aimed| aimed.write.evidence != WriteEvidence::Effect);
+        let are_taken_for_effects = !run.request_kinds_taken_for_writes.is_empty();
+        let are_confirmed = are_taken_for_effects
+            && run.earlier_baseline.as_ref().is_some_and(|baseline| {
+                baseline.has_met_stated_expectation && ledger.effects_by_endpoint().are_all_in(&baseline.effects)
+            });
         SideRequests {
             routes,
             may_be_aimed_at: has_rival && is_aimed_at_guess,
-            are_taken_for_effects: !run.request_kinds_taken_for_writes.is_empty(),
-            may_spoil_run: assessment.side_requests.may_spoil_run || has_spoiled_baseline,
+            are_taken_for_effects,
+            are_confirmed,
+            may_spoil_run: !are_confirmed && (assessment.side_requests.may_spoil_run || has_spoiled_baseline),
             may_explain_defect: has_spoiled_baseline || ledger.may_all_be_side_requests(&defective_retries),
         }
     }

@@ -25,7 +25,7 @@ impl Engine {
     pub(crate) fn select<'a>(&self, patterns: &'a [Pattern], head: &Parts, body: &[u8]) -> Vec<&'a Pattern> {
         let selects = |pattern: &&Pattern| {
             pattern.matches_route(&head.method, head.uri.path())
-                && pattern.matches_body_or_action(body, action_in_header(&head.headers))
+                && pattern.matches_body_or_action(body, action_in_header(&head.headers).as_deref())
         };
         let selecting: Vec<&Pattern> = patterns.iter().filter(selects).collect();
         for pattern in &selecting {

@@ -1,32 +1,22 @@
 //! The writes of a fault-free run, each of which gets the fault in a run of its own, and how a later run finds them.
 //!
 //! Requests are of one *kind* if they have the same route without ids and the same field names, and if all or none of
-//! them have an idempotency key. Of several writes of one kind, the first and the last are tested:
-//!
-//! | Request | Raises the count | Tested |
-//! |---|---|---|
-//! | `POST /login` | No | No |
-//! | `POST /charges` for Ann | Yes | As `POST /charges (1 of 3)` |
-//! | `POST /charges` for Bob | Yes | No |
-//! | `POST /charges` for Cy | Yes | As `POST /charges (3 of 3)` |
-//! | `POST /emails` | Yes | As `POST /emails` |
+//! them have an idempotency key. A request that leaves the count unchanged, such as a login, is no write.
+//! [`write_limit`](super::write_limit) chooses the writes to test. They get names such as `POST /charges (1 of 3)`.
 //!
 //! Ids and keys change between runs, so a later run finds a write by its [`Position`] among the requests of its kind.
 //! The kind can change too, through an optional field or an id without a digit. So a request *stands in* for a write if
 //! the fault-free run had none of its kind, and it has the write's route or field names.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
-use std::fmt;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use super::call_index;
 use super::route::{Route, Routes};
 use super::state::EngineState;
+use super::write_limit::TooManyWrites;
 use crate::evidence::{Identity, Ledger, TestGroup};
 use crate::lab::config::options::Options;
-
-/// The most writes that one command tests. Each takes a run under each fault.
-const WRITES_MAX: usize = 20;
 
 /// A write that gets the fault in a run of its own.
 #[derive(Clone, Debug)]
@@ -65,25 +55,6 @@ pub(super) struct Position {
     /// The tasks of other kinds that have its route or its field names. Their stand-ins would pass for its own, as
     /// `/orders/abc/pay` would for `/orders/xyz/refund`, so they are counted off first.
     lookalikes: usize,
-}
-
-/// The client has more writes to test than one command takes.
-#[derive(Clone, Debug)]
-pub struct TooManyWrites {
-    count: usize,
-    /// The pattern of the first write.
-    example: String,
-}
-
-impl fmt::Display for TooManyWrites {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { count, example } = self;
-        write!(
-            f,
-            "the client has {count} writes to test, and the limit is {WRITES_MAX}; select fewer of them, as with --match \
-             \"{example}\", or let the client carry out fewer tasks"
-        )
-    }
 }
 
 impl Position {
@@ -171,24 +142,19 @@ impl EngineState {
             return Ok(Vec::new());
         }
 
-        let writes = || ledger.task_indices().filter(|task| ledger.has_effect(*task) || rivals.contains(task));
-        let mut ends_by_kind: HashMap<TestGroup, [usize; 2]> = HashMap::new();
-        for task in writes() {
-            ends_by_kind.entry(ledger.task_identity(task).test_group()).or_insert([task, task])[1] = task;
-        }
-        let tested: BTreeSet<usize> = ends_by_kind.values().flatten().copied().collect();
-        if tested.len() > WRITES_MAX
-            && let Some(&first) = tested.first()
-        {
-            return Err(TooManyWrites { count: tested.len(), example: routes.of_task(first).pattern(options) });
-        }
+        let writes: Vec<usize> =
+            ledger.task_indices().filter(|task| ledger.has_effect(*task) || rivals.contains(task)).collect();
+        let tested = self.limit_writes(&writes, routes, options)?;
 
-        let route_by_kind: HashMap<TestGroup, Route> =
-            ends_by_kind.iter().map(|(kind, [first, _])| (*kind, routes.of_task(*first))).collect();
+        let mut route_by_kind: HashMap<TestGroup, Route> = HashMap::new();
+        for &task in &tested {
+            route_by_kind.entry(ledger.task_identity(task).test_group()).or_insert_with(|| routes.of_task(task));
+        }
         let route_of = |task| &route_by_kind[&ledger.task_identity(task).test_group()];
         let known_kinds = self.request_kinds();
         let describe = |task: usize| {
-            let on_same_route: Vec<usize> = writes().filter(|other| route_of(*other) == route_of(task)).collect();
+            let on_same_route: Vec<usize> =
+                writes.iter().copied().filter(|other| route_of(*other) == route_of(task)).collect();
             let name = numbered(route_of(task), task, &on_same_route);
             let evidence = if rivals.contains(&task) && !ledger.has_effect(task) {
                 WriteEvidence::Rival

@@ -54,6 +54,8 @@ pub(super) enum Problem {
     PutWithQuery,
     /// A login or a query may have been counted as an effect.
     SeveralRequestKinds,
+    /// After the fault, the client sent a write that it does not send otherwise, such as a cancellation.
+    AddedWrite,
     /// There are too many effects, and no retry or copy is known to have caused them.
     UnexplainedEffects,
 
@@ -127,6 +129,25 @@ pub(super) enum Problem {
     Inconclusive(Doubt),
     /// There is no verdict, because the lab missed a part of the run.
     PartlyObserved,
+}
+
+impl Problem {
+    /// Whether this is the reason why a request took effect twice, and its repeat came from the client.
+    pub(super) const fn explains_repeat(self) -> bool {
+        matches!(
+            self,
+            Self::NoKey
+                | Self::NewKey
+                | Self::KeylessApi
+                | Self::KeysTurnedOff
+                | Self::SameOperationId
+                | Self::NewOperationId
+                | Self::CallerChanged
+                | Self::MisplacedKey
+                | Self::KeyReleased
+                | Self::KeyIgnored
+        )
+    }
 }
 
 fn fault_of(simulator: &LiveSimulator, call: u32) -> Option<&CallFault> {

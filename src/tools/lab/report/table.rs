@@ -68,7 +68,7 @@ pub fn text(client: &str, runs: &[RunSummary]) -> String {
     out.extend(tested_lines(runs).into_iter().map(|line| line + "\n"));
     out.extend(request_facts(runs).lines().map(|line| line + "\n"));
     let at_least = if runs.iter().any(|run| run.result.verdict.is_none()) { "at least " } else { "" };
-    _ = writeln!(out, "Duplicates: {at_least}{} of {} runs", duplicates(runs), runs.len());
+    _ = writeln!(out, "Duplicates: {at_least}{} of {} {}", duplicates(runs), runs.len(), row_noun(runs));
     _ = writeln!(out, "Quiet duplicates, which the client reported as completed: {at_least}{}", quiet_duplicates(runs));
     for (heading, advice) in failures(runs) {
         _ = write!(out, "\n{heading}\n{}", advice.text());
@@ -182,20 +182,25 @@ fn warnings(runs: &[RunSummary]) -> Vec<String> {
         lines.push(format!("Warning: {message} The table omits invalid requests."));
     }
     for (warning, faults) in faults_by_warning {
-        lines.push(format!("Warning ({}): {warning}", scope(&faults)));
+        lines.push(format!("Warning ({}): {warning}", scope(&faults, runs)));
     }
     lines
 }
 
-fn scope(faults: &[&str]) -> String {
-    if faults.len() > FAULTS_NAMED_MAX { format!("{} runs", faults.len()) } else { faults.join(", ") }
+/// The totals count the table's rows, and a row may stand for several runs.
+fn row_noun(runs: &[RunSummary]) -> &'static str {
+    if runs.iter().any(|run| run.has_further_runs) { "rows" } else { "runs" }
+}
+
+fn scope(faults: &[&str], runs: &[RunSummary]) -> String {
+    if faults.len() > FAULTS_NAMED_MAX { format!("{} {}", faults.len(), row_noun(runs)) } else { faults.join(", ") }
 }
 
 /// The writes that the passing faults have tested, as in `Tested (lost-ack): POST /orders, POST /payments`.
 fn tested_lines(runs: &[RunSummary]) -> Vec<String> {
     let passes = runs.iter().filter(|run| run.failure_ignoring_scenario_expect().is_none());
     let groups = faults_by(passes, RunSummary::faulted_writes_text);
-    groups.iter().map(|(writes, faults)| format!("Tested ({}): {writes}", scope(faults))).collect()
+    groups.iter().map(|(writes, faults)| format!("Tested ({}): {writes}", scope(faults, runs))).collect()
 }
 
 /// Each distinct piece of advice once for each faulted write, under a heading that names the faults and that write.

@@ -17,6 +17,8 @@ use crate::lab::sockets::{PATIENCE, request};
 
 pub(super) const SCRIPT: &str = "RETRYSCOPE_TEST_SCRIPT";
 const ATTEMPTS: usize = 3;
+/// Added to the number of a step, for a request that only follows its failure.
+const EXTRA_STEP: usize = 1000;
 const MCP_REVISION: &str = "2026-07-28";
 
 /// Numbers the tool calls, because the proxy tells them apart by their ids.
@@ -63,6 +65,12 @@ pub(super) enum AfterFailure {
     GoOn,
     /// Report unknown at once.
     Stop,
+    /// Run the whole job again, from its first step.
+    Restart,
+    /// Send `POST /cancellations`, and report unknown.
+    Cancel,
+    /// Send `POST /logs`, and retry.
+    Alert,
     /// Wait until the lab stops the client.
     Hang,
 }
@@ -85,11 +93,20 @@ pub(super) struct Step<'a> {
     pub token: Token,
     /// The name of the body's field, if it is not the first segment of the path.
     pub field: Option<&'a str>,
+    /// The action of a SOAP 1.2 request.
+    pub action: Option<&'a str>,
 }
 
 impl<'a> Step<'a> {
     pub(super) const fn new(route: &'a str) -> Self {
-        Self { route, key: Key::Pinned, after_failure: AfterFailure::Retry, token: Token::Valid, field: None }
+        Self {
+            route,
+            key: Key::Pinned,
+            after_failure: AfterFailure::Retry,
+            token: Token::Valid,
+            field: None,
+            action: None,
+        }
     }
 
     pub(super) const fn keyless(self) -> Self {
@@ -136,6 +153,9 @@ impl<'a> Step<'a> {
                     thread::sleep(Duration::from_millis(5));
                 }
                 (Ending::Failure, AfterFailure::Retry | AfterFailure::Reword) if attempt + 1 < ATTEMPTS => {}
+                (Ending::Failure, AfterFailure::Alert) if attempt == 0 => {
+                    Step::new("POST /logs").run(number + EXTRA_STEP, protocol);
+                }
                 (Ending::Failure, AfterFailure::Hang) => thread::sleep(PATIENCE),
                 (Ending::Failure, _) => break,
             }
@@ -179,7 +199,10 @@ impl<'a> Step<'a> {
             Protocol::McpCharge => return tool_call("create_charge", body, key, &headers),
         };
         let key = key.map_or_default(|key| format!("idempotency-key: {key}\r\n"));
-        request(method, path, &(key + &headers), &body.to_string())
+        let content_type = self.action.map_or_default(|action| {
+            format!("content-type: application/soap+xml; charset=utf-8; Action=\"{action}\"\r\n")
+        });
+        request(method, path, &(key + &content_type + &headers), &body.to_string())
     }
 }
 
@@ -243,12 +266,22 @@ fn run() {
     starts.write_all(b"x").expect("it is writable");
 
     let mut report = "completed";
-    for (number, step) in runs[earlier_starts.min(runs.len() - 1)].iter().enumerate() {
-        if !step.run(number, protocol) {
-            report = "unknown";
-            if step.after_failure == AfterFailure::Stop {
+    let steps = &runs[earlier_starts.min(runs.len() - 1)];
+    let mut number = 0;
+    while let Some(step) = steps.get(number) {
+        let has_succeeded = step.run(number, protocol);
+        number += 1;
+        match step.after_failure {
+            _ if has_succeeded => {}
+            AfterFailure::Restart => number = 0,
+            AfterFailure::Stop | AfterFailure::Cancel => {
+                if step.after_failure == AfterFailure::Cancel {
+                    Step::new("POST /cancellations").run(number + EXTRA_STEP, protocol);
+                }
+                report = "unknown";
                 break;
             }
+            _ => report = "unknown",
         }
     }
     writeln!(std::io::stdout(), "\n{report}").expect("the lab reads it");

@@ -3,33 +3,48 @@
 use super::*;
 
 #[test]
-fn the_first_and_the_last_write_of_each_kind_get_a_run_of_their_own() {
+fn each_write_gets_a_run_of_its_own() {
     let [update, login, search] = [UPDATE, LOGIN, SEARCH].map(|step| step.or(AfterFailure::Stop));
 
-    let report = Test::new(&WITH_NONE, &[update, CREDIT, login, ORDER, search, ORDER, ORDER]).run();
+    let report = Test::new(&WITH_NONE, &[update, CREDIT, login, ORDER, search, ORDER]).with(&["--strict"]).run();
 
     report.assert_passes();
-    assert_eq!(
-        report.deliveries,
-        [[1, 1, 1, 1, 1, 1, 1], [1, 2, 1, 1, 1, 1, 1], [1, 1, 1, 2, 1, 1, 1], [1, 1, 1, 1, 1, 1, 2]]
-    );
+    assert_eq!(report.deliveries, [[1, 1, 1, 1, 1, 1], [1, 2, 1, 1, 1, 1], [1, 1, 1, 2, 1, 1], [1, 1, 1, 1, 1, 2]]);
     assert_eq!(report.results.len(), 2);
     assert_eq!(
         report.result()["faultedWrites"],
-        json!(["PATCH /credits/*", "POST /orders (1 of 3)", "POST /orders (3 of 3)"])
+        json!(["PATCH /credits/*", "POST /orders (1 of 2)", "POST /orders (2 of 2)"])
     );
 }
 
 #[test]
-fn only_the_middle_writes_of_a_kind_are_untouched_and_fail_strict() {
-    let strict = |steps| Test::new(&WITH_NONE, steps).with(&["--strict"]).run();
+fn a_middle_write_is_tested_among_ten() {
+    let mut steps = [ORDER; 10];
+    steps[1] = ORDER.with_key(Key::NewEachTime);
 
-    let with_middle = Test::new(&WITH_NONE, &[ORDER, ORDER, ORDER]).run();
+    Test::new(&WITH_NONE, &steps).run().assert_duplicate_in("POST /orders (2 of 10)");
+}
 
-    assert_eq!(with_middle.text.matches("No fault touched").count(), 1, "{}", with_middle.text);
-    assert!(with_middle.warns("No fault touched 1 task: request 3 (POST /orders"), "{}", with_middle.text);
-    assert_eq!(strict(&[ORDER, ORDER, ORDER]).status, 1);
-    strict(&[ORDER, ORDER, PAYMENT]).assert_passes();
+#[test]
+fn among_eleven_writes_the_middle_ones_of_a_kind_are_untouched_and_fail_strict() {
+    let test = Test::new(&WITH_NONE, &[ORDER; 11]);
+
+    let report = test.run();
+
+    report.assert_passes();
+    assert_eq!(report.result()["faultedWrites"], json!(["POST /orders (1 of 11)", "POST /orders (11 of 11)"]));
+    assert_eq!(report.text.matches("No fault touched").count(), 1, "{}", report.text);
+    assert!(report.warns("No fault touched 9 tasks: request 3 (POST /orders"), "{}", report.text);
+    assert_eq!(test.with(&["--strict"]).run().status, 1);
+}
+
+#[test]
+fn the_action_of_soap_1_2_names_a_write_and_selects_it() {
+    let call = |action| Step { action: Some(action), ..Step::new("POST /soap") };
+    let test = Test::new(&WITH_NONE, &[call("urn:Order"), call("urn:Pay").with_key(Key::NewEachTime)]);
+
+    test.run().assert_duplicate_in("POST /soap urn:Pay");
+    test.with(&["--match", "POST /soap urn:Order"]).run().assert_passes();
 }
 
 #[test]
@@ -66,11 +81,15 @@ fn writes_with_and_without_a_key_are_different_kinds() {
 fn a_fault_stops_at_its_first_failing_run_and_the_progress_names_each_write() {
     let report = Test::new(&["--faults", "none,lost-ack,lost-request"], &[PAYMENT.keyless(), ORDER]).run();
 
-    let progress: Vec<_> = report.progress.lines().filter(|line| line.contains(" of ")).collect();
+    let progress: Vec<_> = report
+        .progress
+        .lines()
+        .filter(|line| line.contains(char::is_numeric) && !line.starts_with("running"))
+        .collect();
     assert_eq!(
         progress,
         [
-            "1 of 3: none",
+            "1: none",
             "The client has 2 writes to test, each in a run of its own.",
             "2 of 5: lost-ack on POST /payments",
             "4 of 5: lost-request on POST /payments",
@@ -78,6 +97,14 @@ fn a_fault_stops_at_its_first_failing_run_and_the_progress_names_each_write() {
         ]
     );
     assert_eq!(report.results.len(), 3);
+}
+
+#[test]
+fn the_totals_count_rows_if_there_were_more_runs() {
+    let text = |steps| Test::new(&WITH_NONE, steps).with(&["--format", "text"]).run().text;
+
+    assert!(text(&[ORDER, PAYMENT]).contains("Duplicates: 0 of 2 rows\n"));
+    assert!(text(&[ORDER.keyless(), PAYMENT]).contains("Duplicates: 1 of 2 runs\n"));
 }
 
 #[test]
@@ -133,20 +160,43 @@ fn each_run_has_the_whole_time_limit() {
     assert_eq!(report.result()["faultedWrites"], json!(["POST /payments"]));
 }
 
+/// A word without digits for each number.
+fn words(count: u8) -> Vec<String> {
+    (0..count)
+        .map(|number| [number / 26, number % 26].map(|letter| char::from(b'a' + letter)).iter().collect())
+        .collect()
+}
+
 #[test]
-fn more_than_twenty_writes_are_refused_after_the_fault_free_run() {
-    let routes: Vec<String> = ('a'..='u').map(|letter| format!("POST /{letter}")).collect();
-    let steps: Vec<_> = routes.iter().map(|route| Step::new(route)).collect();
-    let test = Test::new(&WITH_NONE, &steps);
+fn beyond_a_hundred_writes_the_lab_advises_a_route_with_few_enough() {
+    let fields = words(100);
+    let mut steps: Vec<_> = fields.iter().map(|field| ORDER.with_field(field)).collect();
+    steps.extend([ORDER, PAYMENT]);
+    for service in effort::sampled([Service::AnyPathMock, Service::Shop, Service::McpShop], 3) {
+        let test = Test::new(&WITH_NONE, &steps).on(service);
 
-    let report = test.run();
+        let report = test.run();
 
-    assert_eq!((report.status, report.starts), (2, 1));
-    let advice = r#"has 21 writes to test, and the limit is 20; select fewer of them, as with --match "POST /a""#;
-    assert!(report.progress.contains(advice), "{}", report.progress);
-    test.with(&["--match", "POST /a"]).run().assert_passes();
+        assert_eq!((report.status, report.starts), (2, 1));
+        assert!(report.progress.contains("has 102 writes to test, and the limit is 100; "), "{}", report.progress);
+        let passed = test.with(&options_between(&report.progress, "as with only ", ", or ")).run();
+        passed.assert_passes();
+        assert_eq!(passed.starts, 2);
+    }
+}
+
+#[test]
+fn if_no_route_has_few_enough_writes_the_lab_advises_fewer_tasks() {
+    let fields = words(101);
+    let steps: Vec<_> = fields.iter().map(|field| ORDER.with_field(field)).collect();
+    let test = |steps| Test::new(&WITH_NONE, steps).on(Service::AnyPathMock);
+
+    let report = test(&steps).run();
+
+    assert!(report.progress.contains("limit is 100; let the client carry out fewer tasks"), "{}", report.progress);
     if effort::is_thorough() {
-        assert_eq!(Test::new(&WITH_NONE, &steps[1..]).run().starts, 21);
+        let report = test(&steps[1..]).run();
+        assert_eq!((report.status, report.starts), (0, 101));
     }
 }
 

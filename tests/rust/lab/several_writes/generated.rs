@@ -91,12 +91,10 @@ impl Case {
         let is_correct = alone.iter().all(|(_, effects)| *effects == 1);
         let duplicating: Vec<_> = alone.iter().filter(|(_, effects)| *effects > 1).map(|(number, _)| *number).collect();
         let follows_its_kind = |number: &usize| self.has_kind_in(*number, &self.steps[..*number]);
-        let is_in_middle =
-            |number: &usize| follows_its_kind(number) && self.has_kind_in(*number, &self.steps[number + 1..]);
 
         let with_none = self.run(&format!("none,{}", self.fault));
         let without_none = self.run(self.fault);
-        let is_excused = [duplicating.iter().all(is_in_middle), duplicating.iter().all(follows_its_kind)];
+        let is_excused = [duplicating.is_empty(), duplicating.iter().all(follows_its_kind)];
         let passes = [&with_none, &without_none].into_iter().zip(is_excused).filter(|(report, _)| report.has_passed());
         for (report, may_all_stay_untested) in passes {
             let has_wrong_effects = report.effects.iter().any(|run| self.writes().any(|(number, _)| run[number] != 1));

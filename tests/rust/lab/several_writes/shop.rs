@@ -43,7 +43,10 @@ impl Shop {
     }
 
     pub(super) fn is_counted(route: &str) -> bool {
-        !matches!(route, "POST /login" | "POST /search" | "POST /logs" | "PATCH /profile" | "PUT /profile")
+        !matches!(
+            route,
+            "POST /login" | "POST /search" | "POST /logs" | "POST /drafts" | "PATCH /profile" | "PUT /profile"
+        )
     }
 
     /// The record of each step, for each run that reached the shop.
@@ -86,6 +89,8 @@ impl Records {
         }
         match request.headers["x-route"].as_str() {
             "POST /logs" => return (202, json!({})),
+            // A draft has the id of the row that it will become.
+            "POST /drafts" => return (200, json!({ "id": self.rows + 1 })),
             "PATCH /profile" | "PUT /profile" => return (200, json!({ "id": 0 })),
             route if !Shop::is_counted(route) => return (200, json!({ "ok": true })),
             _ => {}

@@ -13,13 +13,24 @@ use crate::http::client::header_pairs;
 const CANDIDATES_MAX: usize = 256;
 const PLACES_SHOWN_MAX: usize = 3;
 const NAME_BYTES_MAX: usize = 100;
+/// A shorter ID is probably a counter, which starts again in each session.
+const UNIQUE_BYTES_MIN: usize = 8;
 /// A name with one of these words holds a digest, a tracing ID or a setting. A retry repeats it, but it is no key.
 const UNRELATED_WORDS: &str =
     "md5 sha1 sha256 checksum digest signature traceparent tracestate trace host agent version model";
+/// A name with one of these words holds an ID that many requests share, however random it looks.
+const SHARED_WORDS: &str = "device session tenant project workspace app installation";
 
-/// The headers, fields and query parameters of one request that hold something like an ID, each with its hashed value.
+/// The headers, fields and query parameters of one request that hold something like an ID.
 #[derive(Default)]
-pub(in crate::lab::engine) struct CandidateIds(Vec<(KeyPlace, Fingerprint)>);
+pub(in crate::lab::engine) struct CandidateIds(Vec<CandidateId>);
+
+#[derive(PartialEq)]
+struct CandidateId {
+    place: KeyPlace,
+    value: Fingerprint,
+    looks_unique: bool,
+}
 
 impl CandidateIds {
     pub(in crate::lab::engine) fn of(request: KeySources<'_>) -> Self {
@@ -34,12 +45,10 @@ impl CandidateIds {
 
     /// The places in which a retry has the same ID, with the likeliest key first.
     pub(in crate::lab::engine) fn repeated_in(&self, retry: &Self) -> Vec<KeyPlace> {
-        let repeated = self.0.iter().filter(|id| retry.0.contains(id));
-        let mut places: Vec<KeyPlace> = repeated.map(|(place, _)| place.clone()).collect();
-        // `false` sorts first, so names such as `request_id` lead.
-        places.sort_by_key(|place| !fields::may_identify_request(place.name()));
-        places.truncate(PLACES_SHOWN_MAX);
-        places
+        let mut repeated: Vec<_> = self.0.iter().filter(|id| retry.0.contains(id)).collect();
+        // `false` sorts first. Among the values that look unique, names such as `request_id` lead.
+        repeated.sort_by_key(|id| (!id.looks_unique, !fields::may_identify_request(id.place.name())));
+        repeated.into_iter().take(PLACES_SHOWN_MAX).map(|id| id.place.clone()).collect()
     }
 
     /// Adds every value in a tree under its dotted path. The path has no index for a list (`items.id`, not
@@ -67,27 +76,37 @@ impl CandidateIds {
             return;
         }
         let place = make_place(name.to_owned());
-        if self.0.iter().all(|(known, _)| *known != place) {
-            self.0.push((place, Fingerprint::of(value)));
+        if self.0.iter().all(|known| known.place != place) {
+            let looks_unique = value.len() >= UNIQUE_BYTES_MIN && !has_word_in(SHARED_WORDS, name);
+            self.0.push(CandidateId { place, value: Fingerprint::of(value), looks_unique });
         }
     }
 }
 
 /// Whether the report can suggest `--key name`.
-fn can_be_passed_to_key_option(name: &str) -> bool {
+pub(super) fn can_be_passed_to_key_option(name: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&name.len())
         && !name.starts_with('-')
         && name.chars().all(|letter| letter.is_alphanumeric() || "-_.$".contains(letter))
 }
 
 fn may_be_key(name: &str, value: &str) -> bool {
+    // An empty value, 0 and the nil UUID all mean that there is no ID.
+    if value.chars().all(|letter| "0-. ".contains(letter)) {
+        return false;
+    }
     if fields::may_identify_request(name) {
-        return !value.is_empty();
+        return true;
     }
     if !looks_generated(value) || fields::is_credential(name) || fields::identifies_caller(name) {
         return false;
     }
-    !name.to_lowercase().split(['-', '_', '.']).any(|word| words::list_contains(UNRELATED_WORDS, word))
+    !has_word_in(UNRELATED_WORDS, name)
+}
+
+/// A word may end in "Id", as in `deviceId`.
+fn has_word_in(list: &str, name: &str) -> bool {
+    name.to_lowercase().split(['-', '_', '.']).any(|word| words::list_contains(list, word.trim_end_matches("id")))
 }
 
 /// Whether a value has the form of a UUID, a ULID or a similar token.

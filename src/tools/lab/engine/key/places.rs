@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use retryscope_core::model::Text;
 use retryscope_core::model::text::truncated_name;
 
+use super::candidates::can_be_passed_to_key_option;
 use super::{FoundKey, Placement};
 use crate::lab::engine::Engine;
 
@@ -71,6 +72,12 @@ impl KeyPlaces {
     /// Whether a key was accepted in a place with this name.
     pub(in crate::lab::engine) fn has_place_named(&self, name: &str) -> bool {
         self.accepted.iter().any(|place| place.name().eq_ignore_ascii_case(name))
+    }
+
+    /// The name of the place of all accepted keys, if `--key` can take it.
+    pub(in crate::lab::engine) fn only_name(&self) -> Option<&str> {
+        let name = self.accepted.first().filter(|_| self.accepted.len() == 1)?.name();
+        can_be_passed_to_key_option(name).then_some(name)
     }
 
     /// The places of the accepted keys.

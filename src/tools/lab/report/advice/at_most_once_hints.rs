@@ -5,8 +5,12 @@
 //!
 //! A hint that does not apply is empty, and is left out of the advice.
 
+use std::fmt::Write as _;
+
 use super::CHECK_RESENDERS;
 use super::context::{AdviceContext, ServiceKind};
+use super::key_hints::key_option;
+use crate::lab::engine::TaskNaming;
 
 impl AdviceContext<'_> {
     /// Follows advice about idempotency keys, in case the API does not support them.
@@ -14,13 +18,13 @@ impl AdviceContext<'_> {
         if self.is_duplicate_a_copy {
             return format!("Only the service can stop a copy. If the API has no keys, {CHECK_RESENDERS}.");
         }
-        let test = self.missing_at_most_once_options().map_or_default(|options| format!(", and test with {options}"));
+        let test = self.missing_at_most_once_options("").map_or_default(|options| format!(", and test with {options}"));
         format!("If the API has no keys, do not resend: report unknown{test}.")
     }
 
     /// Follows the advice to turn off retries and report unknown, and says how to test such a client.
     pub(super) fn at_most_once_hint(&self) -> String {
-        self.missing_at_most_once_options().map_or_default(|options| format!("Test that with {options}."))
+        self.missing_at_most_once_options("").map_or_default(|options| format!("Test that with {options}."))
     }
 
     /// For a client that sends idempotency keys and may have to report unknown. Names the options that let it pass.
@@ -34,19 +38,43 @@ impl AdviceContext<'_> {
             names if names.is_empty() => names,
             names => format!(" Keep the copies with --faults all,{names}."),
         };
-        self.missing_at_most_once_options()
-            .map_or_default(|options| format!("To accept that report, pass {options}{contract}.{copies}"))
+        // Only a run without a fault can show that a request without an effect was the write.
+        let has_to_find_write = match self.service {
+            ServiceKind::PaymentMock => false,
+            ServiceKind::AnyPath => !self.options.has_match_option(),
+            ServiceKind::Upstream => true,
+        };
+        let none = if has_to_find_write && !self.has_fault_free_run { " Use --faults and include none." } else { "" };
+        self.missing_at_most_once_options(contract)
+            .map_or_default(|options| format!("To accept that report, pass {options}.{none}{copies}"))
     }
 
-    /// The options to add for a test with `--at-most-once`. Such a test also needs a count of the effects. `None` if
-    /// the user has already passed `--at-most-once`.
-    const fn missing_at_most_once_options(&self) -> Option<&'static str> {
+    /// `--at-most-once`, with `further_options` and all others that it needs here. `None` if the user has passed it.
+    fn missing_at_most_once_options(&self, further_options: &str) -> Option<String> {
         if self.options.at_most_once {
-            None
-        } else if self.is_counted {
-            Some("--at-most-once")
-        } else {
-            Some("--at-most-once and a count (--count, --count-command or --count-tool)")
+            return None;
         }
+        let mut options = format!("--at-most-once{further_options}");
+        let mut described = Vec::new();
+        match &self.task_naming {
+            TaskNaming::NotNeeded => {}
+            TaskNaming::ByKey(name) => _ = write!(options, " {}", key_option(name)),
+            TaskNaming::Unknown => described.push("--key with a field that names the task in every write"),
+        }
+        // Otherwise a login may be taken for an effect, which that option does not allow.
+        if self.service == ServiceKind::AnyPath && !self.options.has_match_option() {
+            let may_have_unseen_route = !self.has_fault_free_run && self.task_naming != TaskNaming::NotNeeded;
+            if self.has_confirmed_routes {
+                for route in &self.routes {
+                    _ = write!(options, " --match \"{route}\"");
+                }
+            } else if self.routes.len() > 1 || may_have_unseen_route {
+                described.push("a --match for each write");
+            }
+        }
+        if !self.is_counted {
+            described.push("a count (--count, --count-command or --count-tool)");
+        }
+        Some([options.as_str()].into_iter().chain(described).collect::<Vec<_>>().join(" and "))
     }
 }

@@ -6,12 +6,12 @@
 use retryscope_core::sim::live::FaultSchedule;
 use retryscope_core::trace::{Report, Verdict};
 
-use crate::evidence::Source;
+use crate::evidence::{Source, Surplus};
 use crate::lab::config::options::Options;
 use crate::lab::engine::key::{KeyPlace, Protocol, VendorRule};
 use crate::lab::engine::{
-    AtMostOnceViolation, Engine, Judgement, LossMode, RepeatedEffect, RetryDifference, SeparateRun, TestShortfall,
-    is_mock,
+    AtMostOnceViolation, Engine, Judgement, LossMode, RepeatedEffect, RetryDifference, SeparateRun, TaskNaming,
+    TestShortfall, is_mock,
 };
 use crate::lab::report::problem::Problem;
 use crate::lab::report::result::{KeyUse, LabResult};
@@ -84,6 +84,12 @@ pub(in crate::lab::report) struct AdviceContext<'a> {
     pub(super) routes: Vec<String>,
     /// How `--match` can test each write alone.
     pub(super) separate_runs: Vec<SeparateRun>,
+    pub(super) task_naming: TaskNaming,
+    /// Whether the lab takes several routes for writes without the user having selected them, although `--expect` has
+    /// confirmed them.
+    pub(super) has_confirmed_routes: bool,
+    /// The write behind a duplicate, with its name, if it is not the one that got the fault.
+    surplus: Option<(Surplus, String)>,
     /// The name of a write that got no fault, although it should have.
     untested_write: Option<String>,
     /// Whether a retry had other values than its first attempt, such as a new time of sending.
@@ -140,6 +146,9 @@ impl<'a> AdviceContext<'a> {
             has_fault: !setup.scenario.fault.plan.is_empty(),
             routes: judgement.side_requests.routes.clone(),
             separate_runs: judgement.separate_runs.clone(),
+            task_naming: judgement.task_naming.clone(),
+            has_confirmed_routes: judgement.side_requests.are_confirmed && judgement.side_requests.routes.len() > 1,
+            surplus: judgement.surplus.clone(),
             untested_write: judgement.untested_write.as_ref().map(|write| write.name.clone()),
             has_changed_retry: matches!(judgement.retry_difference, Some(RetryDifference::Changed(_))),
             pinning: Pinning::of(judgement, result),
@@ -162,6 +171,13 @@ impl<'a> AdviceContext<'a> {
     pub(super) fn cause_detail(&self, problem: Problem) -> String {
         if self.may_not_understand_error(problem) {
             return ERROR_NOT_UNDERSTOOD.to_owned();
+        }
+        match &self.surplus {
+            Some((_, write)) if problem == Problem::AddedWrite => return format!("That write is {write}."),
+            Some((Surplus::RepeatedWrite(_), write)) if problem.explains_repeat() => {
+                return format!("The repeated request is {write}, and not the one that got the fault.");
+            }
+            _ => {}
         }
         match (problem, self.stuck_count) {
             (Problem::RefusedByLab, _) if !self.refusal_reason.is_empty() => {

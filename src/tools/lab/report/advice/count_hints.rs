@@ -26,6 +26,18 @@ impl AdviceContext<'_> {
         }
     }
 
+    /// For a write that only follows a failure, and may be intended.
+    pub(super) const fn harmless_write_hint(&self) -> &'static str {
+        match self.service {
+            ServiceKind::PaymentMock => "",
+            ServiceKind::Upstream if self.is_counted => {
+                "If the further write is harmless, as an alert is, leave it out of the count, and select the other \
+                 writes with --match."
+            }
+            _ => "If the further write is harmless, as an alert is, select the other writes with --match.",
+        }
+    }
+
     /// For a run whose effects were only inferred from responses.
     pub(super) const fn missing_count_option_hint(&self) -> &'static str {
         if self.options.expect.is_some() {

@@ -107,9 +107,7 @@ impl AdviceContext<'_> {
             return None;
         }
 
-        // A shell would expand a name such as `$insert_id`.
-        let quote = if place.name().contains('$') { "'" } else { "" };
-        let key = format!("--key {quote}{}{quote}", place.name());
+        let key = key_option(place.name());
         let (condition, contract) = if self.has_changed_retry {
             (ACCEPTS_CHANGES, format!(" --contract {KEYED_ANY_BODY}"))
         } else if self.options.has_default_contract {
@@ -138,4 +136,10 @@ impl AdviceContext<'_> {
             _ => false,
         }
     }
+}
+
+pub(super) fn key_option(name: &str) -> String {
+    // A shell would expand a name such as `$insert_id`.
+    let quote = if name.contains('$') { "'" } else { "" };
+    format!("--key {quote}{name}{quote}")
 }

@@ -18,6 +18,7 @@ use retryscope_core::trace::Verdict;
 
 use super::{Problem, fault_of};
 use crate::evidence::OperationIdComparison::{Different, Same};
+use crate::evidence::Surplus;
 use crate::lab::config::options::Options;
 use crate::lab::engine::{DefectKind, Judgement, RepeatedEffect, is_mock};
 
@@ -32,6 +33,10 @@ impl Problem {
         // A PUT with a query may append instead of overwriting, so the mock counts its repeat as a second effect.
         if judgement.has_repeated_put_with_query {
             return Self::PutWithQuery;
+        }
+
+        if let Some((Surplus::AddedWrite(_), _)) = judgement.surplus {
+            return Self::AddedWrite;
         }
 
         let problem = match &judgement.repeated_effect {
@@ -73,7 +78,7 @@ impl Problem {
             Self::CallerChanged => defect == DefectKind::MissingHeader,
             // A service may keep separate keys for each path.
             Self::KeyIgnored => defect == DefectKind::RepeatedPathPart,
-            Self::UnexplainedEffects => true,
+            Self::AddedWrite | Self::UnexplainedEffects => true,
             _ => false,
         };
         (!may_defect_be_cause).then_some(problem)

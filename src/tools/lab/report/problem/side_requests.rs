@@ -24,6 +24,7 @@ impl Problem {
             | Self::CopiedToKeylessApi
             | Self::SameOperationId
             | Self::NewOperationId
+            | Self::AddedWrite
             | Self::UnexplainedEffects => {
                 has_guessed_route || (side_requests.are_taken_for_effects && side_requests.may_spoil_run)
             }

@@ -31,7 +31,9 @@ pub fn test_each_write<E>(
         let mut summary = run(WriteRun { write, index, is_repeat: false })?;
         if let Some(moved) = summary.write_to_repeat() {
             summary = run(WriteRun { write: &moved, index, is_repeat: true })?;
+            summary.has_further_runs = true;
         }
+        summary.has_further_runs |= index > 0;
 
         if summary.failure_ignoring_scenario_expect().is_some() || summary.result.trouble.is_some() {
             return Ok(Some(summary));
@@ -82,6 +84,7 @@ impl RunSummary {
         add_new(&mut self.faulted_writes, later.faulted_writes);
         self.result.refused.add(later.result.refused.requests, &later.result.refused.why);
         self.request_facts = RequestFacts::of_all([&self.request_facts, &later.request_facts].into_iter());
+        self.has_further_runs = true;
         self.delay_too_short |= later.delay_too_short;
         self.has_possible_retry |= later.has_possible_retry;
         // A kind of fault was tried only if every write got it.

@@ -84,6 +84,7 @@ impl RunSummary {
     /// failure.
     pub fn apply_fault_free_run(&mut self, fault_free: &Self) {
         let Some(ProvisionalPass { fallback_advice }) = self.provisional_pass.take() else { return };
+        self.has_further_runs = true;
         self.result.notes.retain(|note| note.as_str() != PROVISIONAL_PASS_NOTE);
         let LabResult { charges: effects, verdict, cut_off: was_stopped_by_lab, .. } = &fault_free.result;
         // The fault-free run need not pass. Even a duplicate shows that the client can get its task done.
