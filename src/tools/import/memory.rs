@@ -65,7 +65,7 @@ impl MemoryUsage {
         for write in writes {
             self.text_bytes += bytes_for_long_names([&write.tool_name, write.payload.key.text().unwrap_or_default()]);
             self.text_bytes += write.payload.arguments.as_ref().map_or(0, |arguments| arguments.stored_bytes());
-            self.text_bytes += bytes_for_many_hashes(write.outline.values.stored_bytes());
+            self.text_bytes += bytes_for_many_hashes(write.outline.stored_bytes());
         }
     }
 

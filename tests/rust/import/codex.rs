@@ -232,6 +232,9 @@ fn a_wait_that_completes_a_script_is_its_result() {
         ("another cell", vec![completed("8", CREATED)], false),
         ("with a timeout", vec![completed("7", "Error: timed out")], false),
         ("after a timeout", vec![wait("v", "7", running("Error: timed out")), completed("7", "")], false),
+        ("its command still runs", vec![completed("7", r#"{"session_id":31,"output":""}"#)], false),
+        ("its command has failed", vec![completed("7", r#"sent: {"exit_code":28,"output":""}"#)], false),
+        ("its command has ended", vec![completed("7", r#"{"exit_code":0,"output":"ok"}"#)], true),
         ("failed", vec![wait("w", "7", framed("Script failed", ""))], false),
     ] {
         let tidy = function("t", None, "exec_command", &json!({"cmd": "python3 tidy.py"}), "");

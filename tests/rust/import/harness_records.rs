@@ -286,6 +286,7 @@ fn only_a_plainly_unrelated_request_leaves_a_notice_in_time() {
         (ORDER, "curl -fsS -d @order.json https://backup.test/orders", false),
         (ORDER, "curl -fsS -d item=$ITEM https://backup.test/orders", false),
         (ORDER, "curl -fsS -d text=hello $URL", false),
+        ("curl -fsS -d why=late shop.test/orders/7/refunds", "curl -fsS -d order=7 shop.test/refunds", false),
         ("curl -fsS -X POST https://shop.test/7/refund", "curl -fsS -X POST https://backup.test/7/refund", false),
     ] {
         let steps = vec![bash(first, STARTED), bash(second, r#"{"id":2}"#), notice(0)];

@@ -268,6 +268,8 @@ fn code_that_retries_may_hide_a_try_once_it_has_outlasted_its_time_limit() {
         ("retry(() => axios.post(url, body, {timeout: 10 * 1000}))", true),
         ("for attempt in range(3): requests.post(url, connect_timeout=5)", true),
         ("retry(() => axios.post(url)); setTimeout(2000)", true),
+        ("job = requests.post(url, timeout=5)\nfor attempt in range(9): requests.get(job, timeout=5)", true),
+        ("requests.post(url, timeout=5)\nfor attempt in range(2): requests.post(url, timeout=5)", false),
         ("while items: requests.post(url, timeout=5)", true),
         ("for attempt in range(3): requests.post(url, timeout=5, headers={'Idempotency-Key': 'k1'})", true),
     ] {

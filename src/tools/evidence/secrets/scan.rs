@@ -75,7 +75,11 @@ fn scan<'a>(text: &'a str, variables: &mut HashSet<&'a str>) -> Vec<&'a str> {
         scanner.advance_to(word, end);
         let after = &text[offset(text, word) + word.len()..];
         let attached = scanner.attached_secret(word);
-        let assigned = if variables.contains(word) { by_use::assigned_value(after) } else { None };
+        let assignments = if variables.is_empty() { Vec::new() } else { by_use::assignments(text, word) };
+        let mut secret_values =
+            assignments.iter().filter(|(name, _)| variables.contains(name)).map(|(_, value)| *value);
+        let assigned = secret_values.next();
+        let further_values: Vec<&str> = secret_values.filter_map(credential).collect();
         let sudo_password = if scanner.has_sudo { by_use::sudo_password(text, word) } else { None };
         let introduced = assigned.or(sudo_password).or_else(|| scanner.secret_at(word));
 
@@ -86,7 +90,7 @@ fn scan<'a>(text: &'a str, variables: &mut HashSet<&'a str>) -> Vec<&'a str> {
         let introduced = introduced.and_then(credential);
 
         // Both are found in `login -password abc`, which may also be `-p` with the value `assword`.
-        for secret in attached.into_iter().chain(introduced) {
+        for secret in attached.into_iter().chain(introduced).chain(further_values) {
             let start = offset(text, secret);
             // The two overlap in `-password=abc`.
             let unmasked = start.max(end)..start + secret.len();

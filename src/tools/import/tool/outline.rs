@@ -32,10 +32,28 @@ pub(in crate::import) struct WriteOutline {
     /// The path and query of the URL. It is the same for all writes without one.
     pub path: Fingerprint,
     pub objects: RouteObjects,
-    /// The host and the path of a command's request, if the line spells out its address and its body.
-    literal_address: Option<Fingerprint>,
+    /// The address of a command's request, if the line spells out that and its body.
+    literal_address: Option<Box<LiteralAddress>>,
     /// The value of `--task-field`, which may also be an option or a header of a command.
     pub task_field: Option<Fingerprint>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+struct LiteralAddress {
+    host_and_path: Fingerprint,
+    /// The parts with a digit. Another request may have such an id in its body.
+    ids: PayloadValues,
+}
+
+impl LiteralAddress {
+    fn of(url: &str) -> Self {
+        let address = url.split('?').next().and_then(|it| it.rsplit("://").next()).unwrap_or_default();
+        let ids = path_and_query(url).split(['/', '?', '&', '=']).filter(|part| part.contains(char::is_numeric));
+        Self {
+            host_and_path: Fingerprint::of(address.trim_end_matches('/').to_lowercase()),
+            ids: PayloadValues::of(&ids.collect()),
+        }
+    }
 }
 
 impl WriteOutline {
@@ -71,8 +89,7 @@ impl WriteOutline {
             // A variable, a substitution or a file may hold anything.
             let request = format!("{url} {}", fields["body"]);
             let is_literal = !["$", "`", "\"@", "\"<", "\"-\""].iter().any(|mark| request.contains(mark));
-            let address = url.split('?').next().and_then(|it| it.rsplit("://").next()).unwrap_or_default();
-            let literal_address = is_literal.then(|| Fingerprint::of(address.trim_end_matches('/').to_lowercase()));
+            let literal_address = is_literal.then(|| Box::new(LiteralAddress::of(url)));
             return Self { literal_address, ..Self::new(tool, url, &fields["body"], task_field) };
         }
 
@@ -96,10 +113,19 @@ impl WriteOutline {
         }
     }
 
+    pub(in crate::import) fn stored_bytes(&self) -> usize {
+        self.values.stored_bytes() + self.literal_address.as_ref().map_or(0, |address| address.ids.stored_bytes())
+    }
+
     /// Whether the two are literal requests that share neither their address nor a value. A request without a value
     /// may be a failover of any other.
     pub(in crate::import) fn is_unrelated_request(&self, other: &Self) -> bool {
-        let differ_in_address = self.literal_address.zip(other.literal_address).is_some_and(|(one, two)| one != two);
+        let (Some(address), Some(other_address)) = (&self.literal_address, &other.literal_address) else {
+            return false;
+        };
+        let names_same_object =
+            address.ids.shares_value_with(&other.values) || other_address.ids.shares_value_with(&self.values);
+        let differ_in_address = address.host_and_path != other_address.host_and_path && !names_same_object;
         let have_values = !self.values.as_slice().is_empty() && !other.values.as_slice().is_empty();
         differ_in_address && have_values && !self.values.shares_value_with(&other.values)
     }

@@ -7,11 +7,19 @@
 //! {"type": "item.completed", "item": {"id": "item_1", "type": "command_execution", "command": "ls", "exit_code": 0}}
 //! ```
 
+use std::sync::LazyLock;
+
+use regex::Regex;
 use serde_json::{Value, json};
 
 use super::{Entry, LoggedAs, ParsedRecord, ToolCall, ToolResult, content, framing, messages, responses};
 use crate::import::format::LogFormat;
 use crate::import::input::time::SECOND_NS;
+
+/// A script can complete while a command that it has started still runs, or after one has failed. It then prints this.
+static UNFINISHED_COMMAND: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#""session_id": *\d|"exit_code": *-?[1-9]|Process running with session ID"#).expect("a valid pattern")
+});
 
 #[derive(Debug, Default)]
 pub(super) struct CodexReader {
@@ -50,7 +58,8 @@ fn parse_line(line: &Value) -> Option<ParsedRecord> {
         "response_item" => {
             if let Some(output) = payload.get("output").and_then(framing::without_codex_header) {
                 let result = ToolResult::from_output(&payload["call_id"], &output);
-                let entries = vec![Entry::Result(ToolResult { ends_script: output["endsScript"] == true, ..result })];
+                let ends_script = output["endsScript"] == true && !UNFINISHED_COMMAND.is_match(&result.text);
+                let entries = vec![Entry::Result(ToolResult { ends_script, ..result })];
                 return Some(ParsedRecord { format: Some(LogFormat::Codex), entries });
             }
             // The payload is an item of OpenAI's Responses API, or else a chat message.

@@ -7,6 +7,10 @@
 //! | The same in code | `k = 'abc'; headers = {'Authorization': 'Bearer ' + k}` |
 //! | The input of `sudo -S` | `echo abc \| sudo -S make` |
 
+use std::sync::LazyLock;
+
+use regex::Regex;
+
 use super::values::{leading_quotation, leading_value, take_until};
 use super::{QUOTES, offset, until_token_limit};
 use crate::evidence::words;
@@ -14,6 +18,8 @@ use crate::evidence::words;
 /// Functions that take a user's name and then a password, without punctuation.
 const LOGIN_FUNCTIONS: &str =
     "login signin authenticate basicauth httpbasicauth httpdigestauth setbasicauth simplebinds";
+/// How far before a variable the other names of its assignment are looked for.
+const NAMES_BYTES_MAX: usize = 200;
 
 /// The text from the second argument on, if `word` is a function such as `smtp.login`.
 pub(super) fn password_argument<'a>(word: &str, after: &'a str) -> Option<&'a str> {
@@ -59,13 +65,34 @@ pub(super) fn variables_in(value: &str) -> impl Iterator<Item = &str> {
     value.split(['$', '{']).skip(1).map(leading_name).filter(|name| !name.is_empty())
 }
 
-/// The value in `T=VALUE` or `t = 'VALUE'`, given the text after the name. A command that fetches the value is no secret.
-pub(super) fn assigned_value(after_name: &str) -> Option<&str> {
-    if let Some(value) = after_name.strip_prefix(" = ") {
-        return leading_quotation(value);
+/// The names and values in `T=VALUE`, `t = 'VALUE'`, `t: str = 'VALUE'` or `s, t = 'ONE', 'TWO'`. `name` is the last name
+/// before the operator, as a slice of `text`. A command that fetches the value is no secret.
+pub(super) fn assignments<'a>(text: &'a str, name: &'a str) -> Vec<(&'a str, &'a str)> {
+    static OPERATOR: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(?-u)^(?:: \w{1,20}(?: \| None)?)? :?= ").expect("a valid pattern"));
+    static EARLIER_NAMES: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(?-u)(?:\\n)?((?:\w+, )+)$").expect("a valid pattern"));
+
+    let (before, from_name) = text.split_at(offset(text, name));
+    let after = &from_name[name.len()..];
+    if let Some(value) = after.strip_prefix('=') {
+        let is_command = value.trim_start_matches('"').starts_with("$(");
+        return if is_command { Vec::new() } else { leading_value(value).map_or_default(|value| vec![(name, value)]) };
     }
-    let value = after_name.strip_prefix('=')?;
-    if value.trim_start_matches('"').starts_with("$(") { None } else { leading_value(value) }
+    let Some(first) = OPERATOR.find(after).and_then(|operator| leading_quotation(&after[operator.end()..])) else {
+        return Vec::new();
+    };
+
+    let near = &before[before.ceil_char_boundary(before.len().saturating_sub(NAMES_BYTES_MAX))..];
+    let earlier = EARLIER_NAMES.captures(near).and_then(|names| names.get(1)).map_or("", |names| names.as_str());
+    let names: Vec<&str> = earlier.split_terminator(", ").chain([name]).collect();
+    let next_value = |value: &&'a str| {
+        let rest = &text[offset(text, value) + value.len()..];
+        leading_quotation(rest.trim_start_matches('\\').strip_prefix(QUOTES)?.strip_prefix(", ")?)
+    };
+    let values: Vec<&str> = std::iter::successors(Some(first), next_value).take(names.len()).collect();
+    // The earlier names may also be arguments without a value.
+    names[names.len() - values.len()..].iter().copied().zip(values).collect()
 }
 
 /// The password that `echo` or `printf` pipes to `sudo -S`, or that follows its `<<<`. `word` is a slice of `text`.

@@ -10,6 +10,7 @@ use super::{QUOTES, by_use, first_word, offset, scan, until_token_limit};
 
 /// Further uses of a variable are not replaced, so that the copy of a text stays in proportion to that text.
 const USES_MAX: usize = 32;
+const ENCODERS: [&str; 5] = ["encodeURIComponent(", "urllib.parse.quote(", "quote_plus(", "quote(", "str("];
 
 struct Assignment<'a> {
     value: &'a str,
@@ -43,13 +44,16 @@ fn inline(text: &str) -> (String, Vec<(&str, Range<usize>)>) {
     while let Some(word) = first_word(&text[end..]) {
         let start = offset(text, word);
         end = start + word.len();
-        if let Some(value) = by_use::assigned_value(until_token_limit(&text[end..])) {
-            let quote = text[..offset(text, value)].chars().next_back().filter(|quote| QUOTES.contains(quote));
-            // The parameters in `?key={key}` and `send(key=key)` do not change the variable of that name.
-            let is_parameter = text[..start].ends_with(['?', '&'])
-                || (quote.is_none() && assignments.get(word).is_some_and(|earlier| earlier.quote.is_some()));
-            if !is_parameter {
-                assignments.insert(word, Assignment { value, quote, use_count: 0 });
+        let assigned = by_use::assignments(&text[..end + until_token_limit(&text[end..]).len()], word);
+        if !assigned.is_empty() {
+            for (name, value) in assigned {
+                let quote = text[..offset(text, value)].chars().next_back().filter(|quote| QUOTES.contains(quote));
+                // The parameters in `?key={key}` and `send(key=key)` do not change the variable of that name.
+                let is_parameter = text[..start].ends_with(['?', '&'])
+                    || (quote.is_none() && assignments.get(name).is_some_and(|earlier| earlier.quote.is_some()));
+                if !is_parameter {
+                    assignments.insert(name, Assignment { value, quote, use_count: 0 });
+                }
             }
         } else if let Some(assignment) = assignments.get_mut(word).filter(|it| it.use_count < USES_MAX)
             && let Some(Use { kept, opening, closing, skipped }) =
@@ -84,6 +88,14 @@ impl<'a> Use<'a> {
     /// `None` if the name between `before` and `after` is only a word, as in prose.
     fn at(before: &'a str, after: &str, assignment: &Assignment<'_>) -> Option<Self> {
         let in_text = |kept, skipped| Some(Self { kept, opening: None, closing: None, skipped });
+        // An encoded value is as secret as the plain one.
+        let in_encoder = ENCODERS.iter().find_map(|encoder| before.strip_suffix(encoder)).zip(after.strip_prefix(')'));
+        if let Some((before, after)) = in_encoder
+            && let Some(inner) = Self::at(before, after, assignment)
+        {
+            return Some(Self { skipped: inner.skipped + ")".len(), ..inner });
+        }
+
         // `{key}`, `${key}` or `$key`.
         if let Some(kept) = before.strip_suffix('{').filter(|_| after.starts_with('}')) {
             return in_text(kept.strip_suffix('$').unwrap_or(kept), "}".len());
