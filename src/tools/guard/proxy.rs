@@ -46,12 +46,13 @@ use super::reply::{Reply, ReplyComposer, wording};
 use super::request::{ToolRequest, random_i64};
 use super::tool_kind::ToolKind;
 use super::tools::ToolCatalog;
+use crate::mcp::message::Message;
 
 /// The limit on guarded requests without a reply, and on sends without a response.
 const OPEN_CALLS_MAX: usize = 256;
 /// Several guard processes can share the journal. This is how often a waiting request looks there for their changes.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// How long a client that keeps writing can put off the decision on the waiting requests. The time is counted in those
+/// How long a client that keeps writing can put off the held responses and the waiting requests. The time is counted in those
 /// intervals, so that a pause of the whole process does not use it up.
 const POSTPONEMENT_MAX: Duration = Duration::from_secs(1);
 /// How often the journal is checked for a call that a person has stopped through another guard, for the outcome of a
@@ -81,6 +82,7 @@ pub fn serve(options: &Options, journal: &Path, signal: &AtomicUsize, clock: &'s
         tool_discovery: ToolDiscovery::default(),
         questions: Questions::default(),
         open_sends: HashMap::new(),
+        held_responses: Vec::new(),
         relayed_requests: HashMap::new(),
         relayed_writes: OpenRelayedWrites::default(),
         background_task_requests: HashMap::new(),
@@ -130,6 +132,8 @@ struct Proxy<'a> {
     /// The sends that have no response yet, by the id that the guard chose. The client's id would not be unique,
     /// because a client may reuse the id of a request that it has cancelled.
     open_sends: HashMap<Value, OpenSend>,
+    /// The responses to those sends that wait until the client's queued messages are handled.
+    held_responses: Vec<Message>,
 
     // Only the child modules use the remaining fields.
     tool_catalog: ToolCatalog,
@@ -207,8 +211,8 @@ impl Proxy<'_> {
             if self.is_decision_due && self.is_server_output_open && condition(self) {
                 // Take the time first, so that a wait which ends during a pause after the check is not yet over.
                 let now = self.clock.now();
-                let has_backlog = self.is_client_open && self.transport.has_client_backlog();
-                if !has_backlog || postponement > self.clock.timeout(POSTPONEMENT_MAX) {
+                if !self.has_client_backlog() || postponement > self.clock.timeout(POSTPONEMENT_MAX) {
+                    self.release_held_responses();
                     self.reconsider_waiting_requests(now);
                     self.end_discovery_if_timed_out();
                     postponement = Duration::ZERO;
@@ -224,6 +228,10 @@ impl Proxy<'_> {
                 journal_checked_at = Instant::now();
             }
         }
+    }
+
+    fn has_client_backlog(&self) -> bool {
+        self.is_client_open && self.transport.has_client_backlog()
     }
 
     fn purge_if_due(&mut self) {

@@ -111,7 +111,7 @@ fn a_broadcast_reaches_its_third_server_after_two_have_failed() {
     third.call("send", &mail("hi"));
     third.assert_quiet();
 
-    put_off_decisions(&mut third, || {
+    keep_busy(&mut third, |_| {
         overlap.first.respond(&overlap.first_request, &failure(UNAVAILABLE));
         overlap.second.respond(&overlap.second.server_receives(), &failure(UNAVAILABLE));
         overlap.second.result_of(overlap.second_id);
@@ -120,16 +120,19 @@ fn a_broadcast_reaches_its_third_server_after_two_have_failed() {
     assert_eq!(third.server_receives()["params"]["name"], "send");
 }
 
-/// Keeps the guard from looking at the journal, with a blank line that its client has yet to finish.
-fn put_off_decisions(guard: &mut Guard, meanwhile: impl FnOnce()) {
-    guard.process.stdin.as_mut().unwrap().write_all(b" ").unwrap();
-    meanwhile();
-    guard.client_sends("");
+/// Keeps the guard busy with a long line from its server. The line exceeds all buffers, so the guard has begun on it
+/// before `meanwhile` runs.
+fn keep_busy(guard: &mut Guard, meanwhile: impl FnOnce(&mut Guard)) {
+    let start = format!(r#"{{"method":"notifications/message","params":{{"data":"{}"#, "x".repeat(2_000_000));
+    (&guard.socket).write_all(start.as_bytes()).unwrap();
+    meanwhile(guard);
+    guard.server_sends(r#""}}"#);
 }
 
 fn decide_after(overlap: Overlap, end_first_call: fn(Guard, u64, &serde_json::Value)) -> (Guard, u64, Setup) {
     let Overlap { first, first_id, first_request, mut second, second_id, setup } = overlap;
-    put_off_decisions(&mut second, || end_first_call(first, first_id, &first_request));
+    keep_busy(&mut second, |_| end_first_call(first, first_id, &first_request));
+    second.client_line();
     (second, second_id, setup)
 }
 
@@ -163,6 +166,21 @@ fn a_parallel_call_gets_a_warning_if_the_first_client_gets_no_reply_from_its_ser
         let (second, id, _setup) = decide_after(Overlap::new(&[]), end_first_call);
 
         assert_error(&second.result_of(id), &[OTHER_SERVER]);
+    }
+}
+
+#[test]
+fn a_reply_does_not_overtake_the_stop_that_its_client_has_already_sent() {
+    for result in [failure(UNAVAILABLE), success("sent")] {
+        let mut overlap = Overlap::new(&[]);
+
+        keep_busy(&mut overlap.first, |first| {
+            (0..500).for_each(|_| first.client_sends(r#"{"method":"chatter"}"#));
+            first.cancel_because(overlap.first_id, "AbortError");
+        });
+        overlap.first.respond(&overlap.first_request, &result);
+
+        assert_error(&overlap.second.result_of(overlap.second_id), &[OTHER_SERVER, ONCE]);
     }
 }
 
@@ -237,17 +255,28 @@ fn a_cancellation_counts_even_if_the_guard_gets_to_read_it_only_after_the_wait()
 }
 
 #[test]
-fn a_client_that_never_finishes_its_message_cannot_prolong_the_wait() {
+#[ignore = "slow: it writes for two seconds"]
+fn a_client_that_keeps_writing_cannot_prolong_the_wait() {
     let setup = Setup::with_system_clock();
     let mut first = setup.start(&[]);
     let mut second = setup.start_server("second", &[]);
     first.forwarded("send", &mail("hi"));
 
-    let params = serde_json::json!({ "name": "send", "arguments": mail("hi") });
-    let call = serde_json::json!({ "jsonrpc": "2.0", "id": 9, "method": "tools/call", "params": params });
-    second.process.stdin.as_mut().unwrap().write_all(format!("{call}\n{{").as_bytes()).unwrap();
+    second.call("send", &mail("hi"));
+    let mut input = second.process.stdin.take().unwrap();
+    thread::spawn(move || while input.write_all(&[b'\n'; 4096]).is_ok() {});
 
     assert_eq!(second.server_receives()["params"]["name"], "send");
+}
+
+#[test]
+fn an_unfinished_message_delays_neither_a_waiting_call_nor_its_reply() {
+    let mut overlap = Overlap::new(&[]);
+    overlap.second.process.stdin.as_mut().unwrap().write_all(b"{").unwrap();
+
+    overlap.setup.pass(WAIT_FOR_FAILOVER);
+
+    overlap.assert_second_call_is_sent();
 }
 
 #[test]

@@ -110,6 +110,12 @@ impl Ledger {
         writes.all(|task| self.task_identity(task).key.is_some_and(|key| keys.insert(key)))
     }
 
+    /// Whether two calls belong to tasks whose routes or payloads differ in more than their UUIDs.
+    pub(crate) fn have_other_values(&self, calls: [usize; 2]) -> bool {
+        let [first, second] = calls.map(|call| self.task_identity(self.task_of(call)).outline.without_uuids);
+        first != second
+    }
+
     /// Whether two calls come from the same caller, judging by their credentials.
     pub(crate) fn have_same_caller(&self, calls: [usize; 2]) -> bool {
         let [first, second] = calls.map(|call| self.task_identity(self.task_of(call)).caller);

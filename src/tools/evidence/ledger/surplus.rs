@@ -1,4 +1,4 @@
-//! Finds the write behind a surplus effect, if it is not the write that got the fault. This only chooses the advice.
+//! Finds the write behind a surplus effect, if it is not the write that got the fault.
 //!
 //! For example, the response to a payment is lost, and the run ends with one effect too many:
 //!
@@ -16,13 +16,17 @@ use crate::evidence::{Fingerprint, Identity};
 pub(crate) enum Surplus {
     /// The two calls through which a write took effect.
     RepeatedWrite([CallId; 2]),
-    /// A write that the run without a fault lacked, and that repeats no other.
-    AddedWrite(CallId),
+    /// A write that the run without a fault lacked, and that repeats no other exactly.
+    AddedWrite {
+        call: CallId,
+        /// Whether that run had other writes on this endpoint.
+        is_on_known_endpoint: bool,
+    },
 }
 
 impl Surplus {
     pub(crate) const fn call(self) -> CallId {
-        let (Self::RepeatedWrite([_, call]) | Self::AddedWrite(call)) = self;
+        let (Self::RepeatedWrite([call, _]) | Self::AddedWrite { call, .. }) = self;
         call
     }
 }
@@ -63,7 +67,7 @@ impl Ledger {
         }
         let faulted = faulted().next()?;
         let repeated = self.repeated_write(faulted, fault_free).map(Surplus::RepeatedWrite);
-        repeated.or_else(|| self.added_write(faulted, fault_free?).map(Surplus::AddedWrite))
+        repeated.or_else(|| self.added_write(faulted, fault_free?))
     }
 
     /// The tasks without a fault whose effects are known to be their own.
@@ -97,7 +101,7 @@ impl Ledger {
         None
     }
 
-    fn added_write(&self, faulted: TaskId, fault_free: &EffectsByEndpoint) -> Option<CallId> {
+    fn added_write(&self, faulted: TaskId, fault_free: &EffectsByEndpoint) -> Option<Surplus> {
         let effects = self.effects_by_endpoint();
         let lacking: Vec<&Identity> =
             fault_free.0.values().filter(|(request, count)| effects.on(request) < *count).map(|it| &it.0).collect();
@@ -110,7 +114,19 @@ impl Ledger {
                 && !self.resembles_retry([faulted, *task])
                 && !stands_in()
         };
-        self.other_writes().find(is_added).map(|task| self.first_call_of(task))
+        let task = self.other_writes().find(is_added)?;
+        let is_on_known_endpoint = fault_free.on(self.task_identity(task)) > 0;
+        Some(Surplus::AddedWrite { call: self.first_call_of(task), is_on_known_endpoint })
+    }
+
+    /// Whether a likely retry took effect beside its first attempt, on an endpoint that has more effects than it had in
+    /// the run without a fault. A write that is then left out can hide that in the total.
+    pub(crate) fn has_retry_beyond(&self, fault_free: &EffectsByEndpoint) -> bool {
+        let effects = self.effects_by_endpoint();
+        self.changed_retries().filter(|retry| retry.have_both_taken_effect).any(|retry| {
+            let request = self.task_identity(self.task_of(retry.retry_call));
+            (1..effects.on(request)).contains(&fault_free.on(request))
+        })
     }
 
     /// Whether two tasks have an endpoint, a key or an operation ID in common, or their routes end alike, as

@@ -37,6 +37,7 @@ enum Handling {
 impl Proxy<'_> {
     /// No other message can go to the client in the middle of a line, so this returns only at its end.
     pub(super) fn on_long_line(&mut self, pieces: &Receiver<Vec<u8>>) {
+        self.release_held_responses();
         let mut scanner = IdScanner::default();
         let mut handling = Handling::Collect;
         let mut line = Vec::new();

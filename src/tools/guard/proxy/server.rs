@@ -22,9 +22,18 @@ use crate::guard::record::SendOutcome;
 use crate::guard::request::ToolRequest;
 use crate::mcp::message::Message;
 
+const HELD_RESPONSES_MAX: usize = 64;
+const HELD_BYTES_MAX: usize = 256 * 1024;
+
 impl Proxy<'_> {
     pub(super) fn on_server_line(&mut self, line: String) {
         let message = Message::parse(line);
+        if self.should_hold(&message) {
+            self.held_responses.push(message);
+            self.is_decision_due = true;
+            return;
+        }
+        self.release_held_responses();
 
         // The client does not know the guard's ids, so it would go on waiting if it got such a line as it is.
         if let Some(error) = message.parse_error()
@@ -43,6 +52,20 @@ impl Proxy<'_> {
         }
 
         if message.is_response() { self.on_single_response(message) } else { self.on_other_message(message) }
+    }
+
+    /// Whether a send's response must wait for the client's queued messages, which may have cancelled its request.
+    /// Otherwise the reply would count as read, and a failover to another server would pass for a broadcast.
+    fn should_hold(&self, message: &Message) -> bool {
+        let has_room = self.held_responses.len() < HELD_RESPONSES_MAX && message.text.len() <= HELD_BYTES_MAX;
+        has_room && message.is_response() && self.open_sends.contains_key(message.id()) && self.has_client_backlog()
+    }
+
+    /// Call this before any later message of the server is handled, or any send is abandoned.
+    pub(super) fn release_held_responses(&mut self) {
+        for response in std::mem::take(&mut self.held_responses) {
+            self.on_single_response(response);
+        }
     }
 
     fn on_single_response(&mut self, response: Message) {
@@ -171,6 +194,7 @@ impl Proxy<'_> {
 
     /// Ends every send, because the server has gone.
     pub(super) fn abandon_all_sends(&mut self) {
+        self.release_held_responses();
         for send in std::mem::take(&mut self.open_sends).into_values() {
             self.abandon_send(&send, None);
         }
@@ -179,6 +203,7 @@ impl Proxy<'_> {
     /// Stops waiting for responses that are no longer expected, so that their sends do not count towards the limit
     /// `OPEN_CALLS_MAX`.
     pub(super) fn abandon_cancelled_and_overdue_sends(&mut self) {
+        self.release_held_responses();
         let now = self.clock.now();
         let abandoned: Vec<_> =
             self.open_sends.extract_if(|_, send| send.is_cancelled || now >= send.response_overdue_at).collect();

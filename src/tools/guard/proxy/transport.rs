@@ -33,6 +33,8 @@ pub(super) const MESSAGE_BYTES_MAX: usize = 16 * 1024 * 1024;
 const UNREAD_BYTES_MAX: usize = MESSAGE_BYTES_MAX;
 /// A longer line from the server arrives in pieces of this size.
 const PIECE_BYTES: usize = 256 * 1024;
+/// More than the buffer of `io::stdin`, which therefore keeps no bytes that [`stdin::is_readable`] would miss.
+const CLIENT_BUFFER_BYTES: usize = 64 * 1024;
 /// How many messages are read ahead.
 const QUEUE_MAX: usize = 16;
 
@@ -71,7 +73,7 @@ pub(super) struct Transport {
     server_input: Option<Sender<String>>,
     /// The bytes that the server has yet to read.
     unread_bytes: Arc<AtomicUsize>,
-    /// How many of the client's messages [`read_client`] has begun to read, and the event loop has yet to receive.
+    /// The client's messages that the event loop has yet to receive, plus one unless [`ClientInput`] waits for bytes.
     client_backlog: Arc<AtomicUsize>,
 }
 
@@ -85,7 +87,7 @@ impl Transport {
         let (client_events, events) = sync_channel(QUEUE_MAX);
         let (server_input, lines) = channel();
         let unread_bytes = Arc::<AtomicUsize>::default();
-        let client_backlog = Arc::<AtomicUsize>::default();
+        let client_backlog = Arc::new(AtomicUsize::new(1));
 
         let server_events = client_events.clone();
         Builder::new().spawn(move || read_server(stdout, &server_events)).map_err(StartError::Pipes)?;
@@ -109,7 +111,7 @@ impl Transport {
 
     /// Whether the client has written a message, or has closed its output, and [`Self::receive`] has yet to return it.
     pub(super) fn has_client_backlog(&self) -> bool {
-        // The reader counts a message before it takes it from the pipe, so the pipe must be checked first.
+        // The reader raises the count before it takes bytes from the pipe, so the pipe must be checked first.
         stdin::is_readable() || self.client_backlog.load(Ordering::SeqCst) > 0
     }
 
@@ -165,6 +167,21 @@ pub(super) fn send_to_client(mut line: String) -> io::Result<()> {
     output.flush()
 }
 
+/// Standard input. A buffer above it reads only after it has given out all whole lines, so a wait here means that the
+/// reader has nothing left to pass on.
+struct ClientInput<'a> {
+    backlog: &'a AtomicUsize,
+}
+
+impl Read for ClientInput<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        self.backlog.fetch_sub(1, Ordering::SeqCst);
+        stdin::wait_until_readable();
+        self.backlog.fetch_add(1, Ordering::SeqCst);
+        io::stdin().read(buffer)
+    }
+}
+
 /// Pauses while the server is behind with its reading, which bounds the queue. Fails if the event loop has ended.
 fn read_client(
     events: &SyncSender<Event>,
@@ -172,21 +189,11 @@ fn read_client(
     backlog: &AtomicUsize,
     clock: &dyn Clock,
 ) -> Result<(), SendError<Event>> {
-    let mut input = BufReader::new(io::stdin());
-    let mut is_next_counted = false;
-    loop {
-        if !is_next_counted {
-            stdin::wait_until_readable();
+    let mut input = BufReader::with_capacity(CLIENT_BUFFER_BYTES, ClientInput { backlog });
+    while let Some(line) = read_line(&mut input, MESSAGE_BYTES_MAX) {
+        let is_blank = line.as_ref().is_ok_and(|text| text.trim().is_empty());
+        if !is_blank {
             backlog.fetch_add(1, Ordering::SeqCst);
-        }
-        let Some(line) = read_line(&mut input, MESSAGE_BYTES_MAX) else { break };
-        // The count must not drop to zero while the buffer holds a further message.
-        is_next_counted = !input.buffer().is_empty();
-        backlog.fetch_add(is_next_counted.into(), Ordering::SeqCst);
-
-        if line.as_ref().is_ok_and(|text| text.trim().is_empty()) {
-            backlog.fetch_sub(1, Ordering::SeqCst);
-        } else {
             events.send(Event::ClientLine { line, arrived_at: clock.now() })?;
         }
         while unread_bytes.load(Ordering::Relaxed) > UNREAD_BYTES_MAX {

@@ -129,7 +129,9 @@ impl EngineState {
         }
 
         // Two effects that seem to belong to different tasks may still be a duplicate.
-        if !ledger.rules_out_duplicates() {
+        // That includes a retry with a new idempotency key, if `--key` names that key.
+        let baseline = self.current_run.earlier_baseline.as_ref();
+        if !ledger.rules_out_duplicates() || baseline.is_some_and(|it| ledger.has_retry_beyond(&it.effects)) {
             return Some(AtMostOnceViolation::IndistinguishableTasks);
         }
         // A client that gives up at a login has no effect and a true report, but its write was not tested.

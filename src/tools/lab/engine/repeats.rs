@@ -26,6 +26,8 @@ pub(crate) struct RepeatedEffect {
     /// request lacks that field, or has an idempotency key, which the service should have used instead.
     pub operation_id_comparison: Option<OperationIdComparison>,
     pub has_same_caller: bool,
+    /// Whether the requests differ in more than their keys, UUIDs and times, so that the second need not be a retry.
+    pub has_other_values: bool,
     /// Whether these are two steps of the client, which the trace pairs only because fewer effects were expected.
     pub is_next_step: bool,
 }
@@ -38,6 +40,7 @@ impl RepeatedEffect {
             second: *second,
             operation_id_comparison: ledger.compare_operation_ids(both_calls),
             has_same_caller: ledger.have_same_caller(both_calls),
+            has_other_values: ledger.have_other_values(both_calls),
             is_next_step: !ledger.has_duplicated_task() && ledger.is_next_step(both_calls),
         }
     }
@@ -111,7 +114,7 @@ impl Repeats {
         let surplus = if confirmed_calls.is_none() { ledger.surplus_beside_fault(fault_free) } else { None };
         let known_calls = match surplus {
             Some(Surplus::RepeatedWrite(calls)) => Some(calls),
-            Some(Surplus::AddedWrite(_)) | None => confirmed_calls,
+            Some(Surplus::AddedWrite { .. }) | None => confirmed_calls,
         };
         // The report names the write that got the fault, so a pair of that write comes before any other.
         let is_faulted = |entry: &&Entry| ledger.was_faulted(ledger.task_of(call_index(entry.call)));

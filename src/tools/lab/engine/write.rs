@@ -173,6 +173,14 @@ impl EngineState {
         self.write_at(task, write.name.clone(), write.evidence, self.request_kinds())
     }
 
+    /// The name that a call's write has in the fault-free run, or else its route.
+    pub(super) fn name_of_call(&self, call: usize, routes: &Routes<'_>) -> String {
+        let ledger = self.ledger();
+        let mut writes = self.current_run.earlier_baseline.iter().flat_map(|baseline| &baseline.writes);
+        let write = writes.find(|write| write.find(ledger) == Some(ledger.task_of(call)));
+        write.map_or_else(|| routes.of_call(call).name(), |write| write.name.clone())
+    }
+
     /// Names a task that got the fault in place of the aimed write.
     pub(super) fn name_of_task(&self, task: usize, routes: &Routes<'_>) -> String {
         let ledger = self.ledger();

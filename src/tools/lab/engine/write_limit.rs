@@ -3,6 +3,8 @@
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 
+use retryscope_core::model::number::counted;
+
 use super::aim::WriteDetection;
 use super::route::{Route, Routes};
 use super::state::EngineState;
@@ -25,11 +27,13 @@ pub struct TooManyWrites {
 
 impl fmt::Display for TooManyWrites {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the client has {} writes to test, and the limit is {WRITES_MAX}; ", self.count)?;
-        if let Some(selection) = &self.selection {
-            write!(f, "{selection}, or ")?;
-        }
-        write!(f, "let the client carry out fewer tasks")
+        let Self { count, selection } = self;
+        let selection = selection.as_ref().map_or_default(|selection| format!(", or {selection}"));
+        write!(
+            f,
+            "the client has {count} writes to test, and the limit is {WRITES_MAX}; let the client carry out fewer \
+             tasks{selection}"
+        )
     }
 }
 
@@ -90,7 +94,11 @@ impl EngineState {
                 selected.iter().map(|task| ledger.effects_of(*task)).sum()
             };
             let pattern = route.pattern(options);
-            Some(format!("select fewer of them, as with only --match \"{pattern}\" --expect {effects}"))
+            let left_out = counted(writes.len() - selected.len(), "write");
+            Some(format!(
+                "replace your selection and expected number with --match \"{pattern}\" --expect {effects}, which leaves \
+                 {left_out} untested"
+            ))
         })
     }
 }

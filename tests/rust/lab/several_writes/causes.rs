@@ -13,8 +13,8 @@ fn a_job_that_runs_again_is_blamed_for_the_write_that_it_repeats() {
         let report = job(MAIL.keyless().or(AfterFailure::GoOn)).run();
 
         assert_eq!(report.result()["verdict"], "duplicate", "{}", report.text);
-        assert!(report.cause().starts_with("The request has no idempotency key"), "{}", report.text);
-        assert!(report.cause().contains("mails, and not the one that got the fault"), "{}", report.text);
+        let cause = "mails took effect twice, although another write got the fault. The request has no idempotency key";
+        assert!(report.cause().contains(cause), "{}", report.text);
         assert!(report.fix().starts_with("Pin the key"), "{}", report.text);
         job(MAIL).run().assert_passes();
     }
@@ -35,8 +35,8 @@ fn a_compensation_is_named_and_not_called_a_retry() {
     let report = Test::new(&WITH_NONE, &[PAYMENT.or(AfterFailure::Cancel)]).run();
 
     report.assert_duplicate_in("POST /payments");
-    assert!(report.cause().ends_with("lacked. That write is POST /cancellations."), "{}", report.text);
-    assert!(report.fix().contains("Resend it with the same key, or report unknown."), "{}", report.text);
+    assert!(report.cause().contains("an extra write, POST /cancellations."), "{}", report.text);
+    assert!(report.fix().contains("Resend that request with the same key, or report unknown."), "{}", report.text);
     for advised in effort::sampled([AfterFailure::Retry, AfterFailure::Stop], 2) {
         Test::new(&WITH_NONE, &[PAYMENT.or(advised)]).run().assert_passes();
     }
@@ -55,7 +55,7 @@ fn an_alert_after_the_failure_passes_once_the_other_writes_are_selected() {
 
     let report = test.clone().on(Service::AnyPathMock).run();
 
-    assert!(report.cause().ends_with("That write is POST /logs."), "{}", report.text);
+    assert!(report.cause().contains("an extra write, POST /logs."), "{}", report.text);
     assert!(report.fix().contains("select the other writes with --match."), "{}", report.text);
     for service in effort::sampled([Service::AnyPathMock, Service::Shop], 2) {
         test.clone().on(service).with(&["--match", "POST /payments"]).run().assert_passes();
@@ -84,11 +84,46 @@ fn the_advice_for_an_outage_has_every_option_that_the_client_needs() {
 
         let report = test(has_none).on(service).run();
 
-        let fix =
-            report.fix().replace("and a --match for each write", r#"--match "POST /orders" --match "POST /payments""#);
+        let fix = report
+            .fix()
+            .replace(". Select each write with --match", r#" --match "POST /orders" --match "POST /payments""#);
         let options = options_between(&fix, "To accept that report, pass ", ". ");
         test(has_none || report.advises_none()).on(service).with(&options).run().assert_passes();
     }
+}
+
+#[test]
+fn a_repeated_write_on_the_faulted_route_is_named_by_its_number() {
+    let steps = [ORDER.keyless().or(AfterFailure::GoOn), ORDER.or(AfterFailure::Restart)];
+
+    let report = Test::new(&WITH_NONE, &steps).run();
+
+    assert!(report.cause().starts_with("POST /orders (1 of 2) took effect twice"), "{}", report.text);
+}
+
+#[test]
+fn a_second_request_with_other_values_is_not_claimed_to_be_a_retry() {
+    let test = |payment| Test::new(&WITH_NONE, &[payment]);
+
+    let report = test(PAYMENT.with_key(Key::NewEachTime).or(AfterFailure::Reword)).run();
+
+    assert!(report.cause().contains("It may be a reworded retry"), "{}", report.text);
+    test(PAYMENT).run().assert_passes();
+}
+
+#[test]
+fn a_key_that_changes_is_not_advised_to_name_the_tasks_and_hides_no_duplicate() {
+    let order = ORDER.with_key(Key::NewEachTime).or(AfterFailure::Reword);
+    let outage = ["--faults", "none,lost-request", "--every", "1"];
+
+    let report = Test::new(&outage, &[order, PAYMENT.or(AfterFailure::Stop)]).run();
+
+    assert!(report.fix().contains("pass --at-most-once. Also pass --key with a field"), "{}", report.text);
+    // The client leaves out its payment, so that the order's second effect makes the total right.
+    let runs: [&[Step]; 2] = [&[order, PAYMENT], &[order]];
+    let hidden = Test::varying(&WITH_NONE, &runs).with(&["--at-most-once", "--key", "Idempotency-Key"]).run();
+    assert_eq!(hidden.effects[1], [2, 0]);
+    assert_eq!(hidden.result()["atMostOnce"], false, "{}", hidden.text);
 }
 
 #[test]

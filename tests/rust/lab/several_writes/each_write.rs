@@ -179,7 +179,8 @@ fn beyond_a_hundred_writes_the_lab_advises_a_route_with_few_enough() {
 
         assert_eq!((report.status, report.starts), (2, 1));
         assert!(report.progress.contains("has 102 writes to test, and the limit is 100; "), "{}", report.progress);
-        let passed = test.with(&options_between(&report.progress, "as with only ", ", or ")).run();
+        let passed =
+            test.with(&options_between(&report.progress, "number with ", ", which leaves 101 writes untested")).run();
         passed.assert_passes();
         assert_eq!(passed.starts, 2);
     }
@@ -193,7 +194,7 @@ fn if_no_route_has_few_enough_writes_the_lab_advises_fewer_tasks() {
 
     let report = test(&steps).run();
 
-    assert!(report.progress.contains("limit is 100; let the client carry out fewer tasks"), "{}", report.progress);
+    assert!(report.progress.contains("limit is 100; let the client carry out fewer tasks\n"), "{}", report.progress);
     if effort::is_thorough() {
         let report = test(&steps[1..]).run();
         assert_eq!((report.status, report.starts), (0, 101));

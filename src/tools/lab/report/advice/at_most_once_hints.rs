@@ -8,7 +8,7 @@
 use std::fmt::Write as _;
 
 use super::CHECK_RESENDERS;
-use super::context::{AdviceContext, ServiceKind};
+use super::context::{AdviceContext, Pinning, ServiceKind};
 use super::key_hints::key_option;
 use crate::lab::engine::TaskNaming;
 
@@ -49,17 +49,22 @@ impl AdviceContext<'_> {
             .map_or_default(|options| format!("To accept that report, pass {options}.{none}{copies}"))
     }
 
-    /// `--at-most-once`, with `further_options` and all others that it needs here. `None` if the user has passed it.
+    /// `--at-most-once`, with `further_options` and all others that it needs here. Sentences follow for the options whose
+    /// values only the user knows, without a final full stop. `None` if the user has passed `--at-most-once`.
     fn missing_at_most_once_options(&self, further_options: &str) -> Option<String> {
         if self.options.at_most_once {
             return None;
         }
         let mut options = format!("--at-most-once{further_options}");
-        let mut described = Vec::new();
+        let mut further_steps = String::new();
         match &self.task_naming {
             TaskNaming::NotNeeded => {}
-            TaskNaming::ByKey(name) => _ = write!(options, " {}", key_option(name)),
-            TaskNaming::Unknown => described.push("--key with a field that names the task in every write"),
+            // A key that changes with each attempt would make a retry look like another task.
+            TaskNaming::ByKey(name) if self.pinning != Pinning::Absent => _ = write!(options, " {}", key_option(name)),
+            TaskNaming::ByKey(_) | TaskNaming::Unknown => {
+                further_steps += ". Also pass --key with a field that names the task in every write, or test one write \
+                    at a time";
+            }
         }
         // Otherwise a login may be taken for an effect, which that option does not allow.
         if self.service == ServiceKind::AnyPath && !self.options.has_match_option() {
@@ -69,12 +74,12 @@ impl AdviceContext<'_> {
                     _ = write!(options, " --match \"{route}\"");
                 }
             } else if self.routes.len() > 1 || may_have_unseen_route {
-                described.push("a --match for each write");
+                further_steps += ". Select each write with --match";
             }
         }
         if !self.is_counted {
-            described.push("a count (--count, --count-command or --count-tool)");
+            options += " and a count (--count, --count-command or --count-tool)";
         }
-        Some([options.as_str()].into_iter().chain(described).collect::<Vec<_>>().join(" and "))
+        Some(options + &further_steps)
     }
 }

@@ -89,7 +89,9 @@ pub(in crate::lab::report) struct AdviceContext<'a> {
     /// confirmed them.
     pub(super) has_confirmed_routes: bool,
     /// The write behind a duplicate, with its name, if it is not the one that got the fault.
-    surplus: Option<(Surplus, String)>,
+    pub(super) surplus: Option<(Surplus, String)>,
+    /// Whether the two requests behind a duplicate have different values, so that the second need not be a retry.
+    pub(super) may_be_other_write: bool,
     /// The name of a write that got no fault, although it should have.
     untested_write: Option<String>,
     /// Whether a retry had other values than its first attempt, such as a new time of sending.
@@ -149,6 +151,7 @@ impl<'a> AdviceContext<'a> {
             task_naming: judgement.task_naming.clone(),
             has_confirmed_routes: judgement.side_requests.are_confirmed && judgement.side_requests.routes.len() > 1,
             surplus: judgement.surplus.clone(),
+            may_be_other_write: judgement.repeated_effect.as_ref().is_some_and(|pair| pair.has_other_values),
             untested_write: judgement.untested_write.as_ref().map(|write| write.name.clone()),
             has_changed_retry: matches!(judgement.retry_difference, Some(RetryDifference::Changed(_))),
             pinning: Pinning::of(judgement, result),
@@ -167,17 +170,23 @@ impl<'a> AdviceContext<'a> {
         }
     }
 
+    /// The text before the usual cause, which names the write that it is about, unless that write got the fault.
+    pub(super) fn cause_lead(&self, problem: Problem) -> String {
+        match &self.surplus {
+            Some((_, write)) if problem == Problem::AddedWrite => {
+                format!("After the fault, the client sent an extra write, {write}.")
+            }
+            Some((Surplus::RepeatedWrite(_), write)) if problem.explains_repeat() => {
+                format!("{write} took effect twice, although another write got the fault.")
+            }
+            _ => String::new(),
+        }
+    }
+
     /// The text that follows the usual cause of a problem. Empty if this run has nothing to add.
     pub(super) fn cause_detail(&self, problem: Problem) -> String {
         if self.may_not_understand_error(problem) {
             return ERROR_NOT_UNDERSTOOD.to_owned();
-        }
-        match &self.surplus {
-            Some((_, write)) if problem == Problem::AddedWrite => return format!("That write is {write}."),
-            Some((Surplus::RepeatedWrite(_), write)) if problem.explains_repeat() => {
-                return format!("The repeated request is {write}, and not the one that got the fault.");
-            }
-            _ => {}
         }
         match (problem, self.stuck_count) {
             (Problem::RefusedByLab, _) if !self.refusal_reason.is_empty() => {

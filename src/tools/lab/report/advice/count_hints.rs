@@ -31,10 +31,10 @@ impl AdviceContext<'_> {
         match self.service {
             ServiceKind::PaymentMock => "",
             ServiceKind::Upstream if self.is_counted => {
-                "If the further write is harmless, as an alert is, leave it out of the count, and select the other \
+                "If the extra write is harmless, as an alert is, leave it out of the count, and select the other \
                  writes with --match."
             }
-            _ => "If the further write is harmless, as an alert is, select the other writes with --match.",
+            _ => "If the extra write is harmless, as an alert is, select the other writes with --match.",
         }
     }
 

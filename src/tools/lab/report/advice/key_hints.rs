@@ -14,6 +14,7 @@
 
 use super::PIN_KEY;
 use super::context::{AdviceContext, Pinning, ServiceKind};
+use crate::evidence::Surplus;
 use crate::lab::config::contract::KEYED_ANY_BODY;
 use crate::lab::engine::key::Protocol;
 use crate::lab::report::problem::Problem;
@@ -28,6 +29,16 @@ impl AdviceContext<'_> {
             Pinning::Absent => PIN_KEY,
             Pinning::Untested => "Send the same key and arguments with every retry.",
             Pinning::Shown => "",
+        }
+    }
+
+    /// For an extra write on a route that the client uses anyway. It may be a repeat with other values.
+    pub(super) const fn earlier_write_hint(&self) -> &'static str {
+        match self.surplus {
+            Some((Surplus::AddedWrite { is_on_known_endpoint: true, .. }, _)) => {
+                "If the extra write repeats an earlier one, pin its key and its arguments."
+            }
+            _ => "",
         }
     }
 

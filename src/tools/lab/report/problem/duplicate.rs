@@ -35,7 +35,7 @@ impl Problem {
             return Self::PutWithQuery;
         }
 
-        if let Some((Surplus::AddedWrite(_), _)) = judgement.surplus {
+        if let Some((Surplus::AddedWrite { .. }, _)) = judgement.surplus {
             return Self::AddedWrite;
         }
 
